@@ -43,15 +43,18 @@ public sealed class JobsCommandTests(SharedClusters clusters)
         using var connection = cluster.Connect();
         var nodes = EtcdRange.Prefix("/sampan/jobs/reports/nodes/");
         await Poll.UntilAsync(async () => (await connection.ReadAsync(nodes, default)).All.Keys.Any());
-        Assert.Equal("DEFAULT.report starts now.\n", await RunAsync("run", "report"));
-        Assert.StartsWith("MT_", (await started.Task).Trigger.Key.Name, StringComparison.Ordinal);
+        Assert.Equal("DEFAULT.report starts now.\n", await RunAsync("run", "report", "--data", "a=1=2", "--data=b="));
+        var context = await started.Task;
+        Assert.StartsWith("MT_", context.Trigger.Key.Name, StringComparison.Ordinal);
+        Assert.Equal(("1=2", ""), (context.MergedJobDataMap.GetString("a"), context.MergedJobDataMap.GetString("b")));
         using var json = JsonDocument.Parse(await RunAsync("list", "-w", "json"));
         var run = json.RootElement.EnumerateArray().Single(
             job => job.GetProperty("trigger").GetString()?.StartsWith("DEFAULT.MT_", StringComparison.Ordinal) == true);
         Assert.Equal("executing", run.GetProperty("state").GetString());
         Assert.Equal("here", run.GetProperty("running")[0].GetProperty("instance").GetString());
-        end.SetResult();
+        end.SetException(new InvalidOperationException("no paper"));
         await host.StopAsync();
+        await ShowsFailureAsync();
         Assert.Equal(
             "DEFAULT.report starts as soon as an instance of the application runs.\n", await RunAsync("run", "report"));
         Assert.Equal("DEFAULT.yearly is deleted.\n", await RunAsync("delete", "yearly"));
@@ -63,6 +66,9 @@ public sealed class JobsCommandTests(SharedClusters clusters)
     [InlineData("There is no job weekly. `sampan jobs` shows all.", "run", "weekly")]
     [InlineData("Several have the name a: x.a of one, y.a of one. Write the group too, or --scheduler.", "pause", "a")]
     [InlineData("Required argument 'JOB' miss", "run")]
+    [InlineData("--data has 'day'; it must be NAME=VALUE", "run", "b", "--data", "day")]
+    [InlineData("--data has 'a'; it must be NAME=VALUE, with each name only", "run", "b", "--data=a=1", "--data=a=2")]
+    [InlineData("The data has sampan.tenant, which only Sampan may set.", "run", "b", "--data", "sampan.tenant=a")]
     [InlineData("Argument 'xml' not recognized. Must be one of:", "list", "-w", "xml")]
     [InlineData("there is no command 'paus'; did you mean pause?", "paus", "a")]
     public async Task What_is_wrong_is_explained(string sentence, params string[] arguments)
@@ -95,6 +101,16 @@ public sealed class JobsCommandTests(SharedClusters clusters)
                 new DateTimeOffset(2099, 1, 1, 6, 0, 0, TimeSpan.Zero)));
         }).AddQuartzHostedService(options => options.WaitForJobsToComplete = true);
         return builder.Build();
+    }
+
+    private async Task ShowsFailureAsync()
+    {
+        Assert.Matches(
+            @"│ DEFAULT.report .*│ here +│ [0-9.]+ s +│ failed: InvalidOperationException: no paper",
+            await RunAsync("history"));
+        var run = Assert.Single(JsonElement.Parse(await RunAsync("history", "report", "-w", "json")).EnumerateArray());
+        Assert.Equal("InvalidOperationException: no paper", run.GetProperty("error").GetString());
+        Assert.Equal("No run of weekly is recorded.\n", await RunAsync("history", "weekly"));
     }
 
     private async Task<string> RunAsync(params string[] arguments)

@@ -53,12 +53,26 @@ public sealed class WrongRecordsTests(SharedClusters clusters)
                     "number":9,"fired":"{{Time}}"}
                     """,
                     """jobs/s/nodes/* {"instance":"host1"}""",
+                    $$"""
+                    jobs/s%history/* {"format":1,"runs":[{"id":"1-9","group":"g","name":"500","trigger":"g.500",
+                    "instance":"host1","started":"{{Time}}","milliseconds":5,"outcome":"failed","error":"no paper"}]}
+                    """,
                     """jobs/*/calendars/a {"calendar":{}}""",
                 ],
                 [
                     "jobs > g.500", "jobs -w json > host1", "jobs pause g.500 > starts no jobs",
-                    "jobs run g.500 > g.500 starts",
+                    "jobs run g.500 > g.500 starts", "jobs history 500 > no paper", "jobs history -w json > g.500",
                 ]),
+            ["locks"] = (["""locks/*/7f-1 {"host":"host1","process":7}""", "locks/a/* 1"], ["locks > host1 process 7"]),
+            ["quotas"] = (
+                [
+                    """quotas/*/rules/orders {"text":"5 in 01:00:00","settings":{"Permits":"5"}}""",
+                    """quotas/500/partitions/* {"format":1,"partition":"ann","place":1,"permits":[[1,2]]}""",
+                    """quotas/*/counts {"format":1,"permits":[[1,2]]}""",
+                    """quotas/500/instances/* {"perSecond":5,"demand":3}""",
+                    "quotas/500/slots/* {}",
+                ],
+                ["quotas > 5 in 01:00:00", "quotas list 500 > per second", "quotas reset 500 > are reset"]),
             ["alarms"] = (
                 [
                     // An alarm's text can be anything. With this one, each acknowledgment has its alarm.

@@ -45,7 +45,7 @@ internal static class SampanCommand
                 "Manage .NET services",
                 [
                     ConfigCommand.Create(), ServicesCommand.Create(), DiscoveryCommand.Create(), JobsCommand.Create(),
-                    QuotasCommand.Create(), SagasCommand.Create(), ShardsCommand.Create(),
+                    LocksCommand.Create(), QuotasCommand.Create(), SagasCommand.Create(), ShardsCommand.Create(),
                     GrantCommand.Create(),
                 ]),
             new("Work with Kubernetes", [KmsCommand.Create(), PodsCommand.Create()]),

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.CommandLine.Parsing;
 using Quartz;
 using Sampan.Cli.Commands;
 using Sampan.Cli.Connections;
@@ -25,7 +26,7 @@ internal static class JobsCommand
         var list = List(connection, format);
         var command = new ExplainedCommand(
             "jobs",
-            "Lists, pauses, starts and deletes scheduled jobs.",
+            "Lists, pauses, starts and deletes jobs, and shows their runs.",
             """
             Without a command, it lists all triggers with their last and next start, and the
             instances that are running their jobs. Times are in UTC. The applications must
@@ -35,7 +36,8 @@ internal static class JobsCommand
               sampan jobs
               sampan jobs pause DEFAULT.report
               sampan jobs resume report
-              sampan jobs run report
+              sampan jobs run report --data day=2027-01-31
+              sampan jobs history report
               sampan jobs -w json
             """)
         {
@@ -43,7 +45,8 @@ internal static class JobsCommand
             Change(
                 connection, "pause", "TRIGGER", "Pauses a trigger, so that it starts no jobs.", IsTrigger, PauseAsync),
             Change(connection, "resume", "TRIGGER", "Resumes a paused trigger.", IsTrigger, ResumeAsync),
-            Change(connection, "run", "JOB", "Starts a job once, now.", IsJob, RunAsync),
+            Run(connection),
+            History(connection, format),
             Change(connection, "delete", "TRIGGER", "Deletes a trigger.", IsTrigger, DeleteAsync),
         };
         command.Action = list.Action;
@@ -69,13 +72,77 @@ internal static class JobsCommand
         return command;
     }
 
+    private static Command History(ConnectionOptions connection, Option<string> format)
+    {
+        var wanted = new Argument<string?>("JOB")
+        {
+            Description = "GROUP.NAME, or only NAME. Without it, the latest run of each job is shown.",
+            Arity = ArgumentArity.ZeroOrOne,
+        };
+        var command = new Command("history", "Shows the latest runs of a job, with their errors.") { wanted, format };
+        command.SetAction((parsed, cancellation) => connection.RunAsync(
+            parsed,
+            async cluster =>
+            {
+                var runs = await new JobEditor(cluster.Connection, cluster.Time).ReadHistoryAsync(cancellation);
+                await HistoryTable.WriteAsync(
+                    parsed.InvocationConfiguration.Output,
+                    runs,
+                    parsed.GetValue(wanted),
+                    string.Equals(parsed.GetValue(format), Json, StringComparison.Ordinal));
+                return 0;
+            }));
+        return command;
+    }
+
+    private static Command Run(ConnectionOptions connection)
+    {
+        var data = new Option<JobDataMap>("--data")
+        {
+            Description = "A text for the job data of this run. You can repeat the option.",
+            HelpName = "name=value",
+            Arity = ArgumentArity.OneOrMore,
+            CustomParser = ParseData,
+        };
+        var command = Change(
+            connection,
+            "run",
+            "JOB",
+            "Starts a job once, now.",
+            IsJob,
+            async (editor, job, caller, cancellation) =>
+                await editor.RunAsync(job, caller.Line.GetValue(data) ?? [], cancellation) > 0
+                    ? $"{job.Job} starts now."
+                    : $"{job.Job} starts as soon as an instance of the application runs.");
+        command.Add(data);
+        return command;
+    }
+
+    private static JobDataMap ParseData(ArgumentResult parsed)
+    {
+        var data = new JobDataMap();
+        foreach (var parts in parsed.Tokens.Select(token => token.Value.Split('=', 2)))
+        {
+            if (parts is [not "" and var name, var value] && !data.ContainsKey(name))
+            {
+                data[name] = value;
+            }
+            else
+            {
+                parsed.AddError($"--data has '{parts[0]}'; it must be NAME=VALUE, with each name only once.");
+            }
+        }
+
+        return data;
+    }
+
     private static Command Change(
         ConnectionOptions connection,
         string name,
         string kind,
         string description,
         Func<ScheduledJob, string, bool> isMatch,
-        Func<JobEditor, ScheduledJob, ClusterAccess, CancellationToken, Task<string>> change)
+        Func<JobEditor, ScheduledJob, Caller, CancellationToken, Task<string>> change)
     {
         var wanted = new Argument<string>(kind) { Description = "GROUP.NAME as `list` shows it, or only NAME." };
         var scheduler = new Option<string?>("--scheduler")
@@ -111,7 +178,7 @@ internal static class JobsCommand
 
                 try
                 {
-                    var done = await change(editor, job, cluster, cancellation);
+                    var done = await change(editor, job, new Caller(parsed, cluster.Author), cancellation);
                     await Running.WriteLineAsync(console.Output, PlainText.Line(done));
                     return 0;
                 }
@@ -128,26 +195,23 @@ internal static class JobsCommand
     private static bool IsJob(ScheduledJob job, string text) => job.IsNamed(job.JobKey, text);
 
     private static async Task<string> DeleteAsync(
-        JobEditor editor, ScheduledJob trigger, ClusterAccess cluster, CancellationToken cancellation) =>
+        JobEditor editor, ScheduledJob trigger, Caller caller, CancellationToken cancellation) =>
         await editor.DeleteAsync(trigger, cancellation)
             ? $"{trigger.Trigger} is deleted."
             : $"{trigger.Trigger} was already deleted.";
 
     private static async Task<string> PauseAsync(
-        JobEditor editor, ScheduledJob trigger, ClusterAccess cluster, CancellationToken cancellation) =>
-        await editor.PauseAsync(trigger, cluster.Author, cancellation)
+        JobEditor editor, ScheduledJob trigger, Caller caller, CancellationToken cancellation) =>
+        await editor.PauseAsync(trigger, caller.Author, cancellation)
             ? $"{trigger.Trigger} starts no jobs, until `sampan jobs resume` is called."
             : $"{trigger.Trigger} is already {trigger.State}.";
 
     private static async Task<string> ResumeAsync(
-        JobEditor editor, ScheduledJob trigger, ClusterAccess cluster, CancellationToken cancellation) =>
+        JobEditor editor, ScheduledJob trigger, Caller caller, CancellationToken cancellation) =>
         await editor.ResumeAsync(trigger, cancellation)
             ? $"{trigger.Trigger} starts jobs again."
             : $"{trigger.Trigger} is not paused.";
 
-    private static async Task<string> RunAsync(
-        JobEditor editor, ScheduledJob job, ClusterAccess cluster, CancellationToken cancellation) =>
-        await editor.RunAsync(job, cancellation) > 0
-            ? $"{job.Job} starts now."
-            : $"{job.Job} starts as soon as an instance of the application runs.";
+    /// <summary>The command line of a change, and who makes it.</summary>
+    private sealed record Caller(ParseResult Line, string Author);
 }

@@ -1,6 +1,7 @@
 using System.Globalization;
 using Microsoft.Extensions.DependencyInjection;
 using Quartz;
+using Sampan.Jobs;
 using Sampan.Protocol.Etcd;
 using Sampan.TestClusters;
 using Sampan.TestSupport;
@@ -120,6 +121,8 @@ public sealed class NodeTests(SharedStores stores)
         Assert.Equal("b", recovered.MergedJobDataMap["a"]);
         Assert.True(recovered.GetFencingToken() > lost.GetFencingToken());
         await interrupted.Task;
+        await Poll.UntilAsync(async () => (await new JobEditor(observer, TimeProvider.System).ReadHistoryAsync(default))
+            .Exists(one => one.Run.Outcome is "lost" && one.Run.Id == lost.FireInstanceId));
 
         // With its next session, the node starts jobs again.
         first.Probe.Work = (_, _) => Task.CompletedTask;

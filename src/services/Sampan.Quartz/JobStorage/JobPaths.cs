@@ -13,6 +13,9 @@ internal sealed class JobPaths(string root, string scheduler)
     /// <summary>The name that stands for all groups, also later ones, in the key of a pause.</summary>
     public const string AllGroups = AdoConstants.AllGroupsPaused;
 
+    // No escaped name ends like this. Below the scheduler's own prefix, each instance would keep the history in memory.
+    private const string HistorySuffix = "%history";
+
     /// <summary>The beginning of all keys.</summary>
     public string Prefix { get; } = $"{PrefixOfAll(root)}{Escape(scheduler)}/";
 
@@ -22,6 +25,14 @@ internal sealed class JobPaths(string root, string scheduler)
     /// <summary>The name of the scheduler to which a key below <see cref="PrefixOfAll"/> belongs.</summary>
     public static string SchedulerOf(string root, string path) =>
         Unescape(path[PrefixOfAll(root).Length..].Split('/')[0]);
+
+    /// <summary>The scheduler whose history has a key below <see cref="PrefixOfAll"/>; null for other keys.</summary>
+    public static string? HistoryOf(string root, string path) =>
+        path[PrefixOfAll(root).Length..].Split('/')[0] is var part
+        && part.EndsWith(HistorySuffix, StringComparison.Ordinal) ? Unescape(part[..^HistorySuffix.Length]) : null;
+
+    /// <summary>The key of a page of the history.</summary>
+    public string OfHistory(byte page) => $"{Prefix[..^1]}{HistorySuffix}/{page:x2}";
 
     /// <summary>The key of a job.</summary>
     public string Of(JobKey job) => $"{Prefix}{Jobs}/{Escape(job.Group)}/{Escape(job.Name)}";

@@ -2,6 +2,7 @@ using Quartz;
 using Quartz.Extensibility;
 using Sampan.Base;
 using Sampan.Connections;
+using Sampan.JobHistories;
 using Sampan.JobStorage;
 using Sampan.Tenants;
 
@@ -132,7 +133,12 @@ internal sealed partial class EtcdJobStore
     {
         var id = context.Trigger.FireInstanceId ?? string.Empty;
         var firing = _running.Find(id);
-        context = firing?.WithStoredKeys(context) ?? context;
+        if (firing is not null)
+        {
+            _history.Add(JobRun.Of(firing.Document, context.Outcome, context.Exception, _time.GetUtcNow()));
+            context = firing.WithStoredKeys(context);
+        }
+
         var delay = new RetryDelay(_time);
         while (true)
         {

@@ -1,6 +1,7 @@
 using Quartz;
 using Quartz.Extensibility;
 using Sampan.Connections;
+using Sampan.JobHistories;
 using Sampan.JobStorage;
 using Sampan.JobTenants;
 
@@ -30,6 +31,7 @@ internal sealed partial class EtcdJobStore : IJobStore, IDisposable
     private readonly ClockCheck _clock;
     private readonly WakeUp _wakeUp;
     private readonly JobEndings _endings;
+    private readonly JobHistory _history;
     private readonly CancellationTokenSource _stop = new();
     private readonly BackgroundLoops _loops;
 
@@ -47,7 +49,8 @@ internal sealed partial class EtcdJobStore : IJobStore, IDisposable
         _createdAt = scheduler.Time.GetUtcNow();
         var logger = scheduler.Logger;
         _jobs = new JobDatabase(connection, new JobPaths(connection.Root, scheduler.Name), scheduler.Json);
-        _node = new JobNode(_jobs, session, _running, _time, scheduler);
+        _history = new JobHistory(connection, _jobs.Paths, scheduler.Time, logger);
+        _node = new JobNode(_jobs, session, _running, _history, _time, scheduler);
         _misfires = new Misfires(options.MisfireThreshold, _time);
         _shares = new TriggerShares(options.TakeOverDelay);
         _plans = new FiringPlans(
@@ -91,6 +94,7 @@ internal sealed partial class EtcdJobStore : IJobStore, IDisposable
                 _wakeUp.Update();
             },
             stop));
+        _ = _loops.Start("history", _history.RunAsync);
         _ = _loops.Start("node", _node.RunAsync);
         _ = _loops.Start("declarations", _node.DeclareAsync);
         _ = _loops.Start("lifetime", stop => _node.FollowAsync(_scheduler.Lifetime, stop));
@@ -137,6 +141,7 @@ internal sealed partial class EtcdJobStore : IJobStore, IDisposable
         try
         {
             await _node.LeaveAsync(limit.Token).ConfigureAwait(false);
+            await _history.FlushAsync(limit.Token).ConfigureAwait(false);
         }
         catch (EtcdException)
         {

@@ -3,6 +3,7 @@ using System.Security.Cryptography;
 using Quartz;
 using Quartz.Extensibility;
 using Quartz.Serialization.SystemTextJson;
+using Sampan.JobHistories;
 using Sampan.JobStorage;
 
 namespace Sampan.Jobs;
@@ -18,7 +19,8 @@ internal sealed class JobEditor(EtcdConnection connection, TimeProvider time)
             .ConfigureAwait(false);
         return
         [
-            .. found.All.Values.GroupBy(key => JobPaths.SchedulerOf(connection.Root, key.Key), StringComparer.Ordinal)
+            .. found.All.Values.Where(key => JobPaths.HistoryOf(connection.Root, key.Key) is null)
+                .GroupBy(key => JobPaths.SchedulerOf(connection.Root, key.Key), StringComparer.Ordinal)
                 .OrderBy(keys => keys.Key, StringComparer.Ordinal)
                 .SelectMany(keys =>
                 {
@@ -26,6 +28,23 @@ internal sealed class JobEditor(EtcdConnection connection, TimeProvider time)
                     jobs.Load(keys);
                     return jobs.Read(tables => List(keys.Key, tables, [.. tables.Undeclared]));
                 }),
+        ];
+    }
+
+    /// <summary>Returns the stored runs of all schedulers, the newest one first.</summary>
+    /// <exception cref="EtcdException">The cluster refused the request or did not answer.</exception>
+    public async Task<List<(string Scheduler, JobRun Run)>> ReadHistoryAsync(CancellationToken cancellation)
+    {
+        var found = await connection.ReadAsync(EtcdRange.Prefix(JobPaths.PrefixOfAll(connection.Root)), cancellation)
+            .ConfigureAwait(false);
+        return
+        [
+            .. from key in found.All.Values
+               let scheduler = JobPaths.HistoryOf(connection.Root, key.Key)
+               where scheduler is not null
+               from run in HistoryPage.Read(key).Runs
+               orderby run.Started descending
+               select (scheduler, run),
         ];
     }
 
@@ -49,9 +68,14 @@ internal sealed class JobEditor(EtcdConnection connection, TimeProvider time)
 
     /// <summary>Adds a trigger that starts a job once, now. Returns the number of instances that can run it.</summary>
     /// <exception cref="EtcdException">The cluster refused the request or did not answer.</exception>
-    /// <exception cref="JobPersistenceException">The job does not exist any more.</exception>
-    public async Task<int> RunAsync(ScheduledJob job, CancellationToken cancellation)
+    /// <exception cref="JobPersistenceException">The job does not exist any more, or the data is reserved.</exception>
+    public async Task<int> RunAsync(ScheduledJob job, JobDataMap data, CancellationToken cancellation)
     {
+        if (data.ContainsKey(TenantStamps.TenantEntry))
+        {
+            throw new JobPersistenceException($"The data has {TenantStamps.TenantEntry}, which only Sampan may set.");
+        }
+
         var jobs = await LoadAsync(job.Scheduler, cancellation).ConfigureAwait(false);
         var number = RandomNumberGenerator.GetInt32(int.MaxValue).ToString(CultureInfo.InvariantCulture);
         var (transaction, _) = await jobs.ChangeAsync(
@@ -60,7 +84,7 @@ internal sealed class JobEditor(EtcdConnection connection, TimeProvider time)
                 var groups = transaction.TriggersOf(job.JobKey).Select(trigger => trigger.ExecutionGroup)
                     .Distinct(StringComparer.Ordinal).ToList();
                 var trigger = (IOperableTrigger)TriggerBuilder.Create(time).WithIdentity($"MT_{number}")
-                    .ForJob(job.JobKey)
+                    .ForJob(job.JobKey).UsingJobData(data)
                     .WithExecutionGroup(groups is [var only] ? only : null).StartNow().Build();
                 trigger.ComputeFirstFireTimeUtc(calendar: null);
                 SchedulePlans.AddTrigger(transaction, trigger, replace: false);

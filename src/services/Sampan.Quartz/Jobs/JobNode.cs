@@ -1,6 +1,7 @@
 using Grpc.Core;
 using Quartz;
 using Sampan.Connections;
+using Sampan.JobHistories;
 using Sampan.JobStorage;
 
 namespace Sampan.Jobs;
@@ -10,7 +11,12 @@ namespace Sampan.Jobs;
 /// other nodes.
 /// </summary>
 internal sealed class JobNode(
-    JobDatabase jobs, EtcdSharedSession sessions, RunningJobs running, TimeProvider time, SchedulerServices scheduler)
+    JobDatabase jobs,
+    EtcdSharedSession sessions,
+    RunningJobs running,
+    JobHistory history,
+    TimeProvider time,
+    SchedulerServices scheduler)
 {
     private readonly Signal _work = new(time);
     private readonly Signal _interrupts = new(time);
@@ -347,6 +353,11 @@ internal sealed class JobNode(
             var (_, isRestarted) = await jobs.ChangeAsync(
                 transaction => RecoveryPlans.Recover(transaction, firing, isOwn, time), isVerified: false, stop)
                 .ConfigureAwait(false);
+            if (isRestarted is not null && !isOwn)
+            {
+                history.Add(JobRun.OfLost(firing));
+            }
+
             if (isRestarted == true)
             {
                 Log.JobRecovered(scheduler.Logger, PlainText.Name($"{firing.JobKey}"), PlainText.Name(firing.Instance));

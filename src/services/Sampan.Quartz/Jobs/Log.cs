@@ -41,6 +41,9 @@ internal static partial class Log
     [LoggerMessage(16012, LogLevel.Error, "the scheduler has ended, because it cannot store its jobs: {Reason}")]
     public static partial void StartFailed(ILogger logger, string reason);
 
+    [LoggerMessage(16020, LogLevel.Warning, "the history of the jobs cannot be stored: {Reason}")]
+    public static partial void HistoryDelayed(ILogger logger, string reason);
+
     [LoggerMessage(16014, LogLevel.Warning, "the alarm {Alarm} cannot be changed: {Reason}")]
     public static partial void AlarmFailed(ILogger logger, string alarm, string reason);
 

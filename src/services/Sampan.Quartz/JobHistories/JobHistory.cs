@@ -1,0 +1,104 @@
+using Microsoft.Extensions.Logging;
+using Sampan.Connections;
+using Sampan.JobStorage;
+
+namespace Sampan.JobHistories;
+
+/// <summary>
+/// Stores the runs of a scheduler in the background, so that no job waits for its history or fails with it. Any thread.
+/// </summary>
+internal sealed class JobHistory(EtcdConnection connection, JobPaths paths, TimeProvider time, ILogger logger)
+{
+    // The runs of a frequent job share a write.
+    private static readonly TimeSpan _pause = TimeSpan.FromSeconds(2);
+
+    private readonly Signal _added = new(time);
+
+    // Guards the pages.
+    private readonly Lock _gate = new();
+    private readonly Dictionary<byte, HistoryPage> _unwritten = [];
+
+    private bool _hasFailed;
+
+    /// <summary>Adds a run.</summary>
+    public void Add(JobRun run)
+    {
+        var number = HistoryPage.NumberOf(run);
+        lock (_gate)
+        {
+            _unwritten[number] = _unwritten.GetValueOrDefault(number, HistoryPage.Empty).Add([run]);
+        }
+
+        _added.Set();
+    }
+
+    /// <summary>Writes the added runs until it is canceled.</summary>
+    public async Task RunAsync(CancellationToken stop)
+    {
+        while (true)
+        {
+            await _added.WaitAsync(stop).ConfigureAwait(false);
+            await FlushAsync(stop).ConfigureAwait(false);
+            await Task.Delay(_pause, time, stop).ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>Writes the added runs. After a failure, they wait for the next call. One caller at a time.</summary>
+    public async Task FlushAsync(CancellationToken cancellation)
+    {
+        KeyValuePair<byte, HistoryPage>[] pages;
+        lock (_gate)
+        {
+            pages = [.. _unwritten];
+        }
+
+        try
+        {
+            foreach (var (number, page) in pages)
+            {
+                await WriteAsync(number, page, cancellation).ConfigureAwait(false);
+            }
+
+            _hasFailed = false;
+        }
+        catch (EtcdException exception)
+        {
+            if (!_hasFailed)
+            {
+                Jobs.Log.HistoryDelayed(logger, exception.Message);
+            }
+
+            _hasFailed = true;
+            if (exception.IsRetryable)
+            {
+                _added.Set();
+            }
+        }
+    }
+
+    private async Task WriteAsync(byte number, HistoryPage added, CancellationToken cancellation)
+    {
+        var path = paths.OfHistory(number);
+        var keys = await connection.ReadAsync(EtcdRange.Key(path), cancellation).ConfigureAwait(false);
+        EtcdTransactionResult result;
+        do
+        {
+            var stored = keys.Find(path);
+            var page = HistoryPage.Read(stored).Add(added.Runs);
+            result = await connection.WriteAsync(
+                new EtcdTransaction().Put(path, page.ToJson(), stored?.ModRevision ?? 0), cancellation)
+                .ConfigureAwait(false);
+            keys = result.Found;
+        }
+        while (!result.IsApplied);
+
+        lock (_gate)
+        {
+            // If the page has got more runs meanwhile, all are written again. The stored page has each only once.
+            if (ReferenceEquals(_unwritten[number], added))
+            {
+                _unwritten.Remove(number);
+            }
+        }
+    }
+}

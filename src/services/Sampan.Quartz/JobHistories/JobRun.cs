@@ -1,0 +1,72 @@
+using System.Text.Json.Serialization;
+using Quartz;
+using Sampan.JobStorage;
+
+namespace Sampan.JobHistories;
+
+/// <summary>A run of a job that has ended.</summary>
+internal sealed record JobRun
+{
+    /// <summary>The outcome of a run whose instance has failed. The others are those of Quartz.</summary>
+    public const string Lost = "lost";
+
+    private const int TextLengthMax = 300;
+
+    /// <summary>The ID of the firing.</summary>
+    public required string Id { get; init; }
+
+    /// <summary>The group of the job.</summary>
+    public required string Group { get; init; }
+
+    /// <summary>The name of the job.</summary>
+    public required string Name { get; init; }
+
+    /// <summary>Group and name of the trigger.</summary>
+    public required string Trigger { get; init; }
+
+    /// <summary>The tenant for which it ran, in its stored form.</summary>
+    public string? Tenant { get; init; }
+
+    /// <summary>The instance ID of the scheduler that ran it.</summary>
+    public required string Instance { get; init; }
+
+    /// <summary>When it started.</summary>
+    public required DateTimeOffset Started { get; init; }
+
+    /// <summary>How long it ran; null if it was lost.</summary>
+    public long? Milliseconds { get; init; }
+
+    /// <summary>How it ended, such as <c>succeeded</c> or <c>failed</c>.</summary>
+    public required string Outcome { get; init; }
+
+    /// <summary>The type and the message of its exception.</summary>
+    public string? Error { get; init; }
+
+    /// <summary>Group and name of the job.</summary>
+    [JsonIgnore]
+    public string Job => $"{Group}.{Name}";
+
+    /// <summary>Describes a run whose instance has failed.</summary>
+    public static JobRun OfLost(StoredFiring firing) => new()
+    {
+        Id = firing.Id,
+        Group = Cut(firing.JobKey.Group),
+        Name = Cut(firing.JobKey.Name),
+        Trigger = Cut($"{firing.TriggerKey}"),
+        Tenant = firing.Tenant?.ToString(),
+        Instance = Cut(firing.Instance),
+        Started = firing.Fired,
+        Outcome = Lost,
+    };
+
+    /// <summary>Describes a run that has just ended.</summary>
+    public static JobRun Of(StoredFiring firing, ExecutionOutcome outcome, Exception? error, DateTimeOffset now) =>
+        OfLost(firing) with
+        {
+            Milliseconds = Math.Max(0, (long)(now - firing.Fired).TotalMilliseconds),
+            Outcome = $"{outcome}".ToLowerInvariant(),
+            Error = error?.GetBaseException() is { } cause ? Cut($"{cause.GetType().Name}: {cause.Message}") : null,
+        };
+
+    private static string Cut(string text) => PlainText.Line(text, TextLengthMax, bytesMax: TextLengthMax);
+}

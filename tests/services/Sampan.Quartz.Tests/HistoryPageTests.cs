@@ -1,0 +1,48 @@
+using Sampan.JobHistories;
+
+namespace Sampan.Quartz.Tests;
+
+/// <summary>Tests what a bounded page of the history keeps.</summary>
+public sealed class HistoryPageTests
+{
+    [Fact]
+    public void A_frequent_job_displaces_neither_a_rare_one_nor_its_own_latest_error()
+    {
+        var page = HistoryPage.Empty.Add([Run("monthly", 0), Run("busy", 1, "old"), Run("busy", 2, "latest")]);
+        for (var second = 3; second < 1000; second++)
+        {
+            page = page.Add([Run("busy", second), Run("busy", second)]);
+        }
+
+        Assert.Equal(["0", "2", .. Enumerable.Range(991, 9).Select(id => $"{id}")], page.Runs.Select(run => run.Id));
+    }
+
+    [Fact]
+    public void Jobs_that_run_once_do_not_enlarge_it()
+    {
+        var page = HistoryPage.Empty.Add(Enumerable.Range(0, 100).Select(second => Run($"job{second}", second, "e")));
+
+        Assert.Equal(Enumerable.Range(70, 30).Select(id => $"{id}"), page.Runs.Select(run => run.Id));
+    }
+
+    [Fact]
+    public void The_stored_form_is_stable() => Assert.Equal(
+        """{"format":1,"runs":[{"id":"1","group":"g","name":"a","trigger":"g.t","instance":"i","started":"""
+        + """
+            "1970-01-01T00:00:01+00:00","milliseconds":5,"outcome":"failed","error":"e"}]}
+            """,
+        HistoryPage.Empty.Add([Run("a", 1, "e")]).ToJson());
+
+    private static JobRun Run(string job, int second, string? error = null) => new()
+    {
+        Id = $"{second}",
+        Group = "g",
+        Name = job,
+        Trigger = "g.t",
+        Instance = "i",
+        Started = DateTimeOffset.FromUnixTimeSeconds(second),
+        Milliseconds = 5,
+        Outcome = error is null ? "succeeded" : "failed",
+        Error = error,
+    };
+}
