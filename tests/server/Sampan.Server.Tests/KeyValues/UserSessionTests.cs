@@ -187,19 +187,21 @@ public sealed class UserSessionTests : IDisposable
         Assert.All(others, other => Assert.True(BinaryPrimitives.ReadUInt64LittleEndian(other.Span[1..]) > 1UL << 48));
     }
 
-    [Fact]
+    [Theory]
+    [InlineData("\u0011are-kept-together{\"First\":\"YQ==\",\"Last\":\"Yg==\"}", "\0false")]
+    [InlineData("\u0013read-sequence-floor{}", "\0null")]
     [Trait("Level", "Slow")]
-    public async Task User_learns_whether_keys_stay_together()
+    public async Task User_learns_what_the_client_needs_from_the_placement(string question, string answer)
     {
         await using var store = await new TestStore(TestStore.OptionsOf(1, _folder)[0]).StartAsync();
         await AddUsersAsync(store);
         await WriteAsync(store, "bob", "bob/2", "bob/1");
 
-        var query = ByteString.CopyFromUtf8("\u0001\u0011are-kept-together{\"First\":\"YQ==\",\"Last\":\"Yg==\"}");
+        var query = ByteString.CopyFromUtf8($"\u0001{question}");
         var read = await CallAsync<ReadRequest, ReadResponse>(
             store, "bob", "Groups/Read", new() { Group = Placement, Query = query, IsLocal = true });
 
-        Assert.Equal("\0false", read.Answer.ToStringUtf8());
+        Assert.Equal(answer, read.Answer.ToStringUtf8());
     }
 
     private async Task<ServerOptions> RestoreAsync()
