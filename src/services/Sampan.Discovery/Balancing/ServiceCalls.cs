@@ -61,15 +61,15 @@ internal sealed class ServiceCalls(string service, TimeSpan warmUp, TimeProvider
         lock (Gate)
         {
             var all = _byRun.GetOrCreateValue(instance.Run);
-            all.RemoveAll(calls => !instance.Record.Uris.ContainsValue(calls.Address)
-                && instance.Record.Ports?.ContainsValue(calls.Address) != true);
-            if (all.Find(calls => calls.Address.Equals(address)) is not { } found)
+            foreach (var calls in all)
             {
-                found = new InstanceCalls(address, instance.Run.StartedAt);
-                all.Add(found);
+                if (calls.Address == address)
+                {
+                    return calls;
+                }
             }
 
-            return found;
+            return Add(all, instance, address);
         }
     }
 
@@ -99,5 +99,14 @@ internal sealed class ServiceCalls(string service, TimeSpan warmUp, TimeProvider
         instance.Readmit(now);
         Version++;
         Log.Readmitted(logger, service, instance.Address.Authority);
+    }
+
+    // A record can change its addresses, and the former ones must not accumulate.
+    private static InstanceCalls Add(List<InstanceCalls> all, KnownInstance instance, Uri address)
+    {
+        all.RemoveAll(calls => !instance.Record.Uris.ContainsValue(calls.Address)
+            && instance.Record.Ports?.ContainsValue(calls.Address) != true);
+        all.Add(new InstanceCalls(address, instance.Run.StartedAt));
+        return all[^1];
     }
 }

@@ -1,6 +1,5 @@
 using Microsoft.Extensions.Primitives;
 using Microsoft.Extensions.ServiceDiscovery;
-using Sampan.Balancing;
 using Sampan.Selection;
 
 namespace Sampan.Endpoints;
@@ -23,13 +22,9 @@ internal sealed class RegistryEndpointProvider(ServiceRegistry registry, Service
             .ConfigureAwait(false);
         endpoints.AddChangeToken(new CancellationChangeToken(list.Replaced));
         endpoints.Features.Set(new ServiceRoutes(list, query.IncludedSchemes));
-
-        // Code that selects an endpoint itself judges no instances, so it gets only the best ones.
-        var targets = list.TargetsOf(query.IncludedSchemes, isGrpc: false);
-        var best = targets.Min(target => (Tier?)target.Tier);
-        foreach (var target in targets.Where(target => target.Tier == best))
+        foreach (var address in list.BestAddressesOf(query.IncludedSchemes))
         {
-            endpoints.Endpoints.Add(ServiceEndpoint.Create(new UriEndPoint(target.Address)));
+            endpoints.Endpoints.Add(ServiceEndpoint.Create(new UriEndPoint(address)));
         }
     }
 

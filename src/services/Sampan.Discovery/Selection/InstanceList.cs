@@ -26,7 +26,7 @@ internal sealed record InstanceList(
         var targets = new List<Target>(Ranked.Count);
         foreach (var (instance, tier) in Ranked)
         {
-            if (AddressOf(instance.Record, schemes.Count > 0 ? schemes : _allSchemes, isGrpc) is { } address)
+            if (AddressOf(instance.Record, schemes, isGrpc) is { } address)
             {
                 targets.Add(new Target(Calls.Of(instance, address), tier, instance.Weight, instance.IsRegistered));
             }
@@ -35,7 +35,38 @@ internal sealed record InstanceList(
         return targets;
     }
 
-    private Uri? AddressOf(InstanceRecord record, IReadOnlyList<string> schemes, bool isGrpc) => schemes
-        .Select(scheme => Port is null ? record.FindAddress(scheme, isGrpc) : record.FindPort(Port, scheme))
-        .FirstOrDefault(address => address is not null);
+    /// <summary>Returns the addresses with the best tier, for code that selects one itself and judges none.</summary>
+    public List<Uri> BestAddressesOf(IReadOnlyList<string> schemes)
+    {
+        var best = Tier.Reserve;
+        var addresses = new List<Uri>(Ranked.Count);
+        foreach (var (instance, tier) in Ranked)
+        {
+            if (tier <= best && AddressOf(instance.Record, schemes, isGrpc: false) is { } address)
+            {
+                if (tier < best)
+                {
+                    best = tier;
+                    addresses.Clear();
+                }
+
+                addresses.Add(address);
+            }
+        }
+
+        return addresses;
+    }
+
+    // It runs for each instance after each change, so it allocates nothing.
+    private Uri? AddressOf(InstanceRecord record, IReadOnlyList<string> schemes, bool isGrpc)
+    {
+        schemes = schemes.Count > 0 ? schemes : _allSchemes;
+        Uri? address = null;
+        for (var index = 0; address is null && index < schemes.Count; index++)
+        {
+            address = Port is null ? record.FindAddress(schemes[index], isGrpc) : record.FindPort(Port, schemes[index]);
+        }
+
+        return address;
+    }
 }

@@ -253,11 +253,17 @@ internal sealed class ServiceFollower : IAsyncDisposable
             return [];
         }
 
+        // Usually all instances are selected, and a large service should not pay for a table then.
+        var enabled = _table.Enabled(now);
+        if (selected.Count == enabled.Count)
+        {
+            return enabled.ConvertAll(instance => (instance, Tier.Selected));
+        }
+
         var tiers = new Dictionary<InstanceRun, Tier>(anywhere.Count);
         anywhere.ForEach(instance => tiers[instance.Run] = Tier.OtherZone);
         selected.ForEach(instance => tiers[instance.Run] = Tier.Selected);
-        return _table.Enabled(now).ConvertAll(
-            instance => (instance, tiers.GetValueOrDefault(instance.Run, Tier.Reserve)));
+        return enabled.ConvertAll(instance => (instance, tiers.GetValueOrDefault(instance.Run, Tier.Reserve)));
     }
 
     // Waits for a change, or until an instance that seems to have failed is no longer used. Returns whether it is that.
