@@ -37,7 +37,8 @@ public sealed class ViewerRoleTests : IDisposable
 
         // Only the first login hashes the password, which takes longer on a busy machine than a command waits.
         await member.CallAsync<AuthenticateRequest, AuthenticateResponse>(new() { Name = "viewer", Password = "p" });
-        foreach (var line in (string[])["alarms", "sagas", "services", "jobs", "config list"])
+        foreach (var line in (string[])
+            ["alarms", "sagas", "services", "jobs", "jobs history", "locks", "quotas", "config list"])
         {
             var run = await RunAsync(line);
             Assert.True(run.Code == 0, $"{line}: {run.Error}");
