@@ -53,7 +53,15 @@ public abstract partial class GrpcCall
     internal async ValueTask CheckCallerAsync()
     {
         Caller = null;
-        Caller = await _handler.Callers(this).ConfigureAwait(false);
+        try
+        {
+            Caller = await _handler.Callers(this).ConfigureAwait(false);
+        }
+        catch (GrpcException) when (Http.Request.ContentLength <= 2L * Options.ReceiveBytesMax)
+        {
+            await DiscardBodyAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            throw;
+        }
     }
 
     internal CancellationTokenSource BeginReceiving() => new(Options.ReceiveTimeout, _dispatcher.Time);
@@ -172,6 +180,19 @@ public abstract partial class GrpcCall
             token.ThrowIfCancellationRequested();
             throw new OperationCanceledException(DisconnectedText);
         }
+    }
+
+    // An early answer resets the stream, and curl then drops the status. Unlike gRPC clients, it states its length.
+    private async Task DiscardBodyAsync()
+    {
+        using var limit = BeginReceiving();
+        ReadResult result;
+        do
+        {
+            result = await Body.ReadAsync(limit.Token).ConfigureAwait(false);
+            Body.AdvanceTo(result.Buffer.End);
+        }
+        while (!result.IsCompleted && !result.IsCanceled);
     }
 
     private GrpcException StatusOf(Exception error)
