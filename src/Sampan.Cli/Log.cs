@@ -8,8 +8,8 @@ internal static partial class Log
     [LoggerMessage(
         9000,
         LogLevel.Warning,
-        "the store in {Path} was created with another peer URL or token than the current settings; it keeps its IDs "
-        + "and its data")]
+        "the store in {Path} was created with another list of members or token than the current settings; it keeps "
+        + "its IDs, its members and its data")]
     public static partial void KeptIds(ILogger logger, string path);
 
     [LoggerMessage(9001, LogLevel.Information, "answers Prometheus at {Url}")]

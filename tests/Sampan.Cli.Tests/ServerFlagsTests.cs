@@ -40,32 +40,17 @@ public sealed class ServerFlagsTests : IDisposable
         Assert.Equal(1, run.Error.Count(letter => letter == '\n'));
     }
 
-    /// <summary>If a member has the address or the directory of another one, the error shows both members.</summary>
     [Fact]
-    public async Task A_refusal_names_the_stored_members_and_the_given_ones()
+    public async Task A_refusal_names_the_member_to_which_the_directory_belongs()
     {
         var options = TestStore.OptionsOf(2, _folder);
         await using (var cluster = await TestCluster.StartAsync(options))
         {
-            await Task.WhenAll(cluster.Stores.Select(store => store.Lines.WhenAsync("published as")));
-            await cluster.Stores[0].PutAsync("key", "value");
-            Assert.Equal("value", await cluster.Stores[1].GetAsync("key"));
+            await Troubleshooting.ServerRuns.UntilMembersAreRecordedAsync(options);
         }
 
-        var stored = $"Stored: --initial-cluster {string.Join(',', options[0].Members)}";
-        var moved = $"store0={Url(options[0])},store1=http://127.0.0.1:1";
-        Assert.EndsWith(
-            $"{stored}, of which this is store0. Given: --initial-cluster {moved}, of which this is store0.",
-            await RefusalOfAsync(options[0], ("initial-cluster", moved)),
-            StringComparison.Ordinal);
-        Assert.EndsWith(
-            $"{stored}, of which this is store0, and another --initial-cluster-token. Given: --initial-cluster "
-            + $"{string.Join(',', options[0].Members)}, of which this is store0, and --initial-cluster-token other.",
-            await RefusalOfAsync(options[0], ("initial-cluster-token", "other")),
-            StringComparison.Ordinal);
-        Assert.EndsWith(
-            $"{stored}, of which this is store0. Given: --initial-cluster {string.Join(',', options[0].Members)}, of "
-            + "which this is store1.",
+        Assert.Contains(
+            $"belongs to the member {options[0].Self}, but this node has the URL {Url(options[1])}",
             await RefusalOfAsync(options[1], ("data-dir", options[0].DataPath)),
             StringComparison.Ordinal);
     }

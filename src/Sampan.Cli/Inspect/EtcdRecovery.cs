@@ -10,6 +10,9 @@ namespace Sampan.Cli.Inspect;
 /// <summary>The part of <c>sampan recover</c> for etcd's group. It saves the history before it compacts it.</summary>
 internal sealed class EtcdRecovery(IFileSystem files, TimeProvider time, string dataPath)
 {
+    /// <summary>The ID of the member that is recovered. Set before <see cref="Rewrite"/>.</summary>
+    public ulong Member { get; set; }
+
     /// <summary>The file with the former state; null if the state was not changed.</summary>
     public string? SavedPath { get; private set; }
 
@@ -36,7 +39,7 @@ internal sealed class EtcdRecovery(IFileSystem files, TimeProvider time, string 
             throw new FileSystemException(FileFailure.NoSpace, failure.Operation, SavedPath, advice);
         }
 
-        MemberRestore.ForgetMembers(files, dataPath);
+        MemberRestore.ForgetMembers(files, dataPath, Member);
         return MemberRestore.Recover(state, time.GetUtcNow());
     }
 

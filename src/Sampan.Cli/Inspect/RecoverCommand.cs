@@ -106,6 +106,7 @@ internal static class RecoverCommand
             var discards = discardsQueue && LacksCatalog(all) && wanted?.Contains(CatalogAccess.Id) != false;
             var recovery = Recovery(machine, path, etcd, wanted, discards);
             var planned = recovery.Look();
+            etcd.Member = planned.Identity.Store.Value;
             RecoveryView.Show(planned, isConfirmed, output);
             RecoveryView.ShowPoint(planned, PointFile.Read(machine.Files, path)?.Time, machine.Time, output);
             if (DescribeDamage(all, discards) is { } damage)

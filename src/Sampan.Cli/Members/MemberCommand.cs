@@ -87,12 +87,23 @@ internal static class MemberCommand
             "add", "Adds a member, and prints the settings to start it with.") { name, urls, isLearner };
         command.SetAction((parsed, cancellation) => connection.RunAsync(
             parsed,
-            calls => AddAsync(
-                calls,
-                parsed.GetValue(name) ?? string.Empty,
-                parsed.GetValue(urls) ?? [],
-                parsed.GetValue(isLearner),
-                parsed.InvocationConfiguration),
+            calls =>
+            {
+                var (added, console) = (parsed.GetValue(name) ?? string.Empty, parsed.InvocationConfiguration);
+                var given = parsed.GetValue(urls) ?? [];
+
+                // The cluster has its own refusal for a URL that is in use.
+                if (calls.Members.FirstOrDefault(one => string.Equals(one.Name, added, StringComparison.Ordinal))
+                    is { Name.Length: > 0 } other && !other.PeerURLs.Intersect(given, StringComparer.Ordinal).Any())
+                {
+                    return Running.FailAsync(
+                        console,
+                        $"NAME is '{added}', which is the name of {Text(other)}; it must be a new name. To replace "
+                        + $"that member, run `sampan member replace {added}`.");
+                }
+
+                return AddAsync(calls, added, given, parsed.GetValue(isLearner), console);
+            },
             cancellation));
         return command;
     }

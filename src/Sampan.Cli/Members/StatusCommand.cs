@@ -33,7 +33,7 @@ internal static class StatusCommand
         "endpoint", "name", "id", "role", "term", "index", "applied", "revision", "db size", "version", "healthy",
     ];
 
-    private static readonly string[] _dispensable = ["version", "applied", "id", "db size", "index", "term"];
+    private static readonly string[] _dispensable = ["applied", "id", "db size", "index", "term", "version"];
 
     /// <summary>Creates the command.</summary>
     public static Command Create()
@@ -45,10 +45,10 @@ internal static class StatusCommand
             """
             The first lines say which parts accept writes, and how many more members may fail.
             A member is healthy if a linearizable read through it succeeds, and no critical
-            problem affects its clients. The exit code is 1 if a member is not healthy. The
-            problems of the cluster and active alarms are listed below the table. A narrow
-            terminal shows fewer columns; files and pipes get all columns. Works with any
-            etcd v3 server.
+            problem affects its clients. The exit code is 1 if a member is not healthy, or if
+            the endpoints are not one cluster. The problems of the cluster and active alarms
+            are listed below the table. A narrow terminal shows fewer columns; files and pipes
+            get all columns. Works with any etcd v3 server.
 
             Example:
               sampan status --endpoints 10.0.0.1:2379,10.0.0.2:2379
@@ -74,6 +74,8 @@ internal static class StatusCommand
         var (endpoints, tls) = (connection.EndpointsOf(parsed), connection.TlsOf(parsed));
         var (user, console) = (connection.UserOf(parsed), parsed.InvocationConfiguration);
         var rows = await Task.WhenAll(endpoints.Select(endpoint => RowAsync(endpoint, tls, LogInAsync, cancellation)));
+
+        var split = EndpointHistory.FindSplit([.. rows.Select(row => row.History).OfType<EndpointHistory>()]);
 
         // A member that is cut off takes all others for stopped.
         var listing = Array.Exists(rows, row => row.HasLeader) ? rows.Where(row => row.HasLeader) : rows;
@@ -110,6 +112,11 @@ internal static class StatusCommand
             await Running.FailAsync(console, $"{row["endpoint"]}: {row.Failure}");
         }
 
+        if (split is not null)
+        {
+            return await Running.FailAsync(console, split);
+        }
+
         return Array.TrueForAll(rows, row => row.Failure.Length == 0) ? 0 : Running.Failed;
 
         Task<Metadata> LogInAsync(GrpcChannel channel) =>
@@ -124,6 +131,7 @@ internal static class StatusCommand
             ["name"] = row["name"],
             ["id"] = row["id"],
             ["role"] = row["role"],
+            ["version"] = row["version"],
             ["healthy"] = row.Failure.Length == 0,
             ["reason"] = row.Failure,
         });
@@ -150,9 +158,10 @@ internal static class StatusCommand
             var headers = await logIn(channel);
             CallOptions Options() => OptionsOf(headers, cancellation);
             var status = await channel.CallAsync<StatusRequest, StatusResponse>(new StatusRequest(), Options());
+            var problem = await ProblemAsync(channel, http, Options());
             var members = await channel.CallAsync<MemberListRequest, MemberListResponse>(
                 new MemberListRequest(), Options());
-            var problem = await ProblemAsync(channel, http, Options());
+            var isCurrent = problem.Length == 0;
             if (problem.Length == 0 && status.Errors.Count > 0)
             {
                 problem = string.Join("; ", status.Errors.Select(WithIds));
@@ -168,11 +177,15 @@ internal static class StatusCommand
                 problem = own.Text;
             }
 
+
+            // etcd's API reports the version of etcd.
+            var version = await ReadFieldAsync(http, "/version", "sampan", cancellation) ?? status.Version;
+            var listed = isCurrent ? members.Members.Select(member => member.ID).ToArray() : null;
             return new Row([
                 endpoint.Authority, name, Printing.Id(id), RoleOf(status), $"{status.RaftTerm}", $"{status.RaftIndex}",
                 $"{status.RaftAppliedIndex}", $"{status.Header.Revision}", Amounts.Bytes(status.DbSize),
-                status.Version, problem.Length == 0 ? "yes" : "no",
-            ], problem, list);
+                version, problem.Length == 0 ? "yes" : "no",
+            ], problem, list, new(endpoint.Authority, status.Header.ClusterId, id, list.Process, listed));
         }
         catch (RpcException exception)
         {
@@ -207,15 +220,18 @@ internal static class StatusCommand
     }
 
     // Returns why the store is not healthy, which a failed call does not say; null if it does not answer.
-    private static async Task<string?> ReadHealthAsync(HttpClient http, CancellationToken cancellation)
+    private static Task<string?> ReadHealthAsync(HttpClient http, CancellationToken cancellation) =>
+        ReadFieldAsync(http, "/health", "reason", cancellation);
+
+    private static async Task<string?> ReadFieldAsync(
+        HttpClient http, string path, string field, CancellationToken cancellation)
     {
         try
         {
-            var health = new Uri("/health", UriKind.Relative);
-            using var answer = await http.GetAsync(health, cancellation);
+            using var answer = await http.GetAsync(new Uri(path, UriKind.Relative), cancellation);
             var text = await answer.Content.ReadAsStringAsync(cancellation);
             using var parsed = JsonDocument.Parse(text);
-            return parsed.RootElement.TryGetProperty("reason", out var reason) ? reason.GetString() : null;
+            return parsed.RootElement.TryGetProperty(field, out var value) ? value.GetString() : null;
         }
         catch (HttpRequestException)
         {
@@ -257,7 +273,7 @@ internal static class StatusCommand
         new(headers, (_time.GetUtcNow() + _callTimeout).UtcDateTime, cancellation);
 
     // The failure is empty if the member is healthy.
-    private readonly record struct Row(string[] Cells, string Failure, StatusList List)
+    private readonly record struct Row(string[] Cells, string Failure, StatusList List, EndpointHistory? History = null)
     {
         public bool HasLeader => this["role"] is "leader" or "follower";
 

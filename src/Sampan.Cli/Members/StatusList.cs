@@ -15,6 +15,9 @@ internal sealed class StatusList(JsonObject? json)
     /// <summary>The margin of each part.</summary>
     public JsonObject[] Parts { get; } = [.. ItemsOf(json, "parts")];
 
+    /// <summary>Identifies the process of the member; null for an earlier release.</summary>
+    public string? Process => json?["process"]?.ToString();
+
     /// <summary>The margins for a terminal: one line for all parts that have the same.</summary>
     public IEnumerable<string> MarginLines => Parts.GroupBy(DescribeMargin, StringComparer.Ordinal)
         .Select(same => PlainText.Line($"{same.Key}: {string.Join(", ", same.Select(part => part["part"]))}"));

@@ -23,7 +23,8 @@ internal static class MemberRegions
         CancellationToken cancellation)
     {
         var placement = await PlacementAccess.FindAsync(client, cancellation);
-        if (placement is not null && await MoveAsync(placement, member, console.Output, cancellation) is { } obstacle)
+        if (placement is not null
+            && await MoveAsync(placement, member, _ => true, console.Output, cancellation) is { } obstacle)
         {
             return await Running.FailAsync(console, obstacle);
         }
@@ -33,17 +34,22 @@ internal static class MemberRegions
     }
 
     /// <summary>
-    /// Moves all regions of a member to others before its removal. Returns null, or why that is impossible. After a
+    /// Moves the regions of a member to others before its removal. Returns null, or why that is impossible. After a
     /// failure or a cancellation, the member gets regions again.
     /// </summary>
     public static async Task<string?> TryDrainAsync(
         SampanClient client, Member member, TextWriter output, CancellationToken cancellation)
     {
         var placement = await PlacementAccess.OpenAsync(client, cancellation);
+        if (!placement.FindRegionsOn(member.ID).Any(MustMove))
+        {
+            return null;
+        }
+
         var staysDrained = placement.Members.Any(one => one.Report.Store == member.ID && one.IsDraining);
         try
         {
-            var obstacle = await MoveAsync(placement, member, output, cancellation);
+            var obstacle = await MoveAsync(placement, member, MustMove, output, cancellation);
             staysDrained |= obstacle is null;
             return obstacle;
         }
@@ -53,6 +59,14 @@ internal static class MemberRegions
             {
                 await placement.ProposeAsync(new DrainStore(member.ID, IsDraining: false), CancellationToken.None);
             }
+        }
+
+        // A region that already has a voter on every other voting member shrinks with the cluster.
+        bool MustMove(ReportedRegion region)
+        {
+            var others = placement.Members.Select(one => one.Report.Store).Except([member.ID, .. placement.Learners]);
+            var shrinks = region.Voters.Length > 1 && !others.Append(member.ID).Except(region.Voters).Any();
+            return !shrinks;
         }
     }
 
@@ -137,9 +151,13 @@ internal static class MemberRegions
         : report.Voters.Length + report.Learners.Length;
 
     private static async Task<string?> MoveAsync(
-        PlacementAccess placement, Member member, TextWriter output, CancellationToken cancellation)
+        PlacementAccess placement,
+        Member member,
+        Func<ReportedRegion, bool> mustMove,
+        TextWriter output,
+        CancellationToken cancellation)
     {
-        if (FindObstacle(placement, member.ID) is { } obstacle)
+        if (FindObstacle(placement, member.ID, mustMove) is { } obstacle)
         {
             return obstacle;
         }
@@ -148,19 +166,23 @@ internal static class MemberRegions
         await placement.ProposeAsync(new DrainStore(member.ID, IsDraining: true), cancellation);
         return await placement.WaitUntilEmptyAsync(
             member.ID,
+            mustMove,
             output,
-            () => placement.Members.Count(one => one.IsDraining) > 1 ? FindObstacle(placement, member.ID) : null,
+            () => placement.Members.Count(one => one.IsDraining) > 1
+                ? FindObstacle(placement, member.ID, mustMove)
+                : null,
             cancellation);
     }
 
     // Otherwise the command would wait until another member is added.
-    private static string? FindObstacle(PlacementAccess placement, ulong member)
+    private static string? FindObstacle(PlacementAccess placement, ulong member, Func<ReportedRegion, bool> mustMove)
     {
         var others = placement.Members.Count(other => other.IsAvailable && other.Report.Store != member);
 
         // No other member needs to take the copies of a learner, or the learners of an empty region.
         var needed = placement.Regions.Where(region => !placement.Learners.Contains(member)
-            && region.Report is { } report && (report.HasContents || report.Voters.Length > others));
+            && region.Report is { } report && mustMove(report)
+            && (report.HasContents || report.Voters.Length > others));
         return needed.FirstOrDefault(region => CountCopies(region, member) > others) is { } found
             ? $"{placement.NameOf(member)} must keep its regions: region {RegionNumber.NameOf(found.Region)} has "
                 + $"{CountCopies(found, member)} copies, and only {others} other members can have them. Add a member "

@@ -226,10 +226,14 @@ internal sealed class PlacementAccess
     /// </summary>
     /// <returns>Null, or the obstacle that has ended the wait.</returns>
     public async Task<string?> WaitUntilEmptyAsync(
-        ulong member, TextWriter output, Func<string?> findObstacle, CancellationToken cancellation)
+        ulong member,
+        Func<ReportedRegion, bool> mustMove,
+        TextWriter output,
+        Func<string?> findObstacle,
+        CancellationToken cancellation)
     {
         var (written, warned) = (0, new HashSet<string>(StringComparer.Ordinal));
-        while (FindRegionsOn(member).Count() is > 0 and var count)
+        while (FindRegionsOn(member).Count(mustMove) is > 0 and var count)
         {
             if (findObstacle() is { } obstacle)
             {

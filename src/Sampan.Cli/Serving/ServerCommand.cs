@@ -2,12 +2,10 @@ using System.Collections;
 using System.CommandLine;
 using Microsoft.Extensions.Logging;
 using Sampan.Cli.Commands;
-using Sampan.Cli.Inspect;
 using Sampan.Cli.Telemetry;
 using Sampan.Io;
 using Sampan.Server;
 using Sampan.Server.Options;
-using Sampan.Storage.Identity;
 
 namespace Sampan.Cli.Serving;
 
@@ -129,36 +127,27 @@ internal static class ServerCommand
     private static async Task<int> RunAsync(
         Settings settings, InvocationConfiguration console, CancellationToken stopping)
     {
-        var given = InitialMember.Fit(
-            ServerOptions.From(settings), settings["initial-cluster-token"], new OsFileSystem());
-        var options = StoredStore.Fit(given, settings, new OsFileSystem());
         try
         {
+            var given = StoredStore.ReadOptions(settings, new OsFileSystem());
             using var logs = LoggerFactory.Create(logging =>
             {
                 Running.AddConsole(logging, LogLevel.Information);
-                StoreExport.AddLogs(logging, options.Name);
+                StoreExport.AddLogs(logging, given.Name);
             });
             var logger = logs.CreateLogger("sampan");
-            if (options.ClusterId != given.ClusterId)
+            var time = new BootTimeProvider();
+            var options = await new MemberStart(given, new OsFileSystem(), time, logger).FitAsync(stopping);
+            if (given.IsNewCluster && options.ClusterId != given.ClusterId)
             {
                 Log.KeptIds(logger, Path.GetFullPath(options.DataPath));
             }
 
-            var time = new BootTimeProvider();
-            options = await new JoiningMember(options, new OsFileSystem(), time, logger).FitAsync(stopping);
             return await ServeAsync(options, time, logs, console, stopping);
         }
         catch (ServerFailedException exception)
         {
-            var isOfOther = exception.InnerException is StoreRefusedException
-            {
-                Reason: StoreRefusal.AnotherCluster or StoreRefusal.AnotherStore,
-            };
-            var comparison = isOfOther
-                ? " " + StoredMembers.Compare(options, settings["initial-cluster-token"])
-                : string.Empty;
-            var code = await Running.FailAsync(console, exception.Message + comparison);
+            var code = await Running.FailAsync(console, exception.Message);
             return exception.IsRemoved ? Running.Removed : code;
         }
     }

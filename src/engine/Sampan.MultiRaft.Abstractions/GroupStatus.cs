@@ -32,6 +32,9 @@ public sealed record GroupStatus
     /// <summary>The last index of the log.</summary>
     public required ulong LastIndex { get; init; }
 
+    /// <summary>The term of the entry at <see cref="LastIndex"/>.</summary>
+    internal ulong LastTerm { get; init; }
+
     /// <summary>The newest configuration, committed or not.</summary>
     public required Configuration Configuration { get; init; }
 

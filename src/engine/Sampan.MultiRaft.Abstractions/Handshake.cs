@@ -35,8 +35,11 @@ public sealed record Handshake
     /// <summary>The first version in which a follower can forward several commands as one run.</summary>
     internal const uint RunProtocol = 10;
 
+    /// <summary>The first version whose hello can tell the receiver that it is not the store it claims to be.</summary>
+    internal const uint ExpectationProtocol = 11;
+
     /// <summary>The version of the peer protocol that this code uses.</summary>
-    public static uint NewestProtocol => RunProtocol;
+    public static uint NewestProtocol => ExpectationProtocol;
 
     /// <summary>
     /// The question of a new store that does not know its ID yet: which stores are members. The answer is a handshake
@@ -124,4 +127,13 @@ public sealed record Handshake
     /// them. Empty if the store does not tell: it then counts as if it knew all.
     /// </summary>
     public IReadOnlyList<CommandNames> Commands { get; init; } = [];
+
+    /// <summary>The data directory that the sender expects the receiver to have. Only a hello has it.</summary>
+    internal ExpectedDisk Expected { get; init; }
+
+    /// <summary>
+    /// The process run that the sender refuses, because another process of that store answers; default if it refuses
+    /// none. Only a hello has it.
+    /// </summary>
+    internal BootId SecondProcess { get; init; }
 }

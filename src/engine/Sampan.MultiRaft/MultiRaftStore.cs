@@ -93,6 +93,9 @@ public sealed class MultiRaftStore : IGroupDirectory
     /// <summary>Whether this process has learned that a recovery excludes the store. Any thread.</summary>
     internal bool IsFenced => _workers.Membership.View.Fenced is not null;
 
+    /// <summary>How a peer has proved that this store has lost its disk or is a copy; otherwise null.</summary>
+    internal string? Impostor => _workers.Membership.View is { IsImpostor: true } view ? view.Fenced : null;
+
     /// <summary>Why a group that was created here takes no part after a recovery; otherwise null. Any thread.</summary>
     internal string? FindOvertaken(GroupId group) => _workers.Membership.View.Facts.Overtaken.GetValueOrDefault(group);
 
@@ -175,6 +178,10 @@ public sealed class MultiRaftStore : IGroupDirectory
         request.Term = latestTerm;
         return Post(request, cancellation);
     }
+
+    /// <inheritdoc cref="ForcedConfiguration.ApplyWholeLog"/>
+    internal ValueTask ApplyWholeLogAsync(GroupId group, CancellationToken cancellation) =>
+        Post(RequestKind.ApplyWholeLog, group, null, cancellation);
 
     /// <inheritdoc cref="StoreWorkers.AskLearners"/>
     internal void AskLearnersWith(Func<GroupId, StoreId[], Task<ServingAnswer>> ask) => _workers.AskLearners = ask;

@@ -182,6 +182,20 @@ public sealed record StoreOptions
     /// </summary>
     internal bool MayBeReadmitted { get; init; }
 
+    /// <summary>
+    /// The group whose configuration lists all stores of the cluster with their addresses; null if there is none. A
+    /// store never returns to this group with another disk.
+    /// </summary>
+    internal GroupId? MemberList { get; init; }
+
+    /// <summary>Whether this process run creates the <see cref="MemberList"/> with no other store.</summary>
+    internal bool FoundsAlone { get; init; }
+
+    /// <summary>
+    /// Whether a store that has never had a peer gives up if another cluster has known a store at its address.
+    /// </summary>
+    internal bool YieldsToOtherClusters { get; init; }
+
     /// <summary>One transfer's share of the window.</summary>
     internal int SnapshotShareBytes => SnapshotWindowBytes / SnapshotSendsPerStoreMax;
 

@@ -58,8 +58,12 @@ public sealed class BuiltStore : IDisposable
     /// <inheritdoc cref="MultiRaftStore.FindOvertaken"/>
     internal string? FindOvertaken(GroupId group) => _store.FindOvertaken(group);
 
-    /// <summary>The handshake of the last store that has tried to connect; null if none has.</summary>
-    internal Handshake? LastCaller => _store.Inbox.LastCaller;
+    /// <inheritdoc cref="MultiRaftStore.Impostor"/>
+    internal string? Impostor => _store.Impostor;
+
+    /// <inheritdoc cref="MultiRaftStore.ApplyWholeLogAsync"/>
+    internal ValueTask ApplyWholeLogAsync(GroupId group, CancellationToken cancellation) =>
+        _store.ApplyWholeLogAsync(group, cancellation);
 
     /// <inheritdoc cref="MultiRaftStore.IncarnationOf"/>
     internal Incarnation? IncarnationOf(StoreId store) => _store.IncarnationOf(store);

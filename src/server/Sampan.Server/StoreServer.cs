@@ -270,7 +270,10 @@ public sealed class StoreServer : IAsyncDisposable
                 ?? (Member.Etcd.Observers.Users.IsAwaited ? "this member waits for its users" : null),
             FindLost = store => _host.CanReach(store) ? null : Core.Text.Of(store.Value),
         };
-        var cluster = new ClusterEndpoints(Core.Cluster, Core.Regions, _options.Self.Id);
+        var cluster = new ClusterEndpoints(Core.Cluster, Core.Regions, _options.Self.Id)
+        {
+            Process = _host.NextRandom(),
+        };
         var http = new HttpEndpoints(_metrics, health, cluster, Member.Etcd.Options.RequestTimeout);
         var page = _options.HasPage ? new ClusterPage(new PageOrigins(_options, directory, _time), _relay) : null;
         _relay.Serve(http.AnswerAsync);

@@ -402,7 +402,7 @@ public sealed class BackupCommandTests : IDisposable
         (all["listen-peer-urls"], all["listen-client-urls"]) = (urls[0], urls[1]);
         all["listen-kafka-address"] = new Uri(urls[2]).Authority;
         var settings = Settings.Gather(all, new Dictionary<string, string>(StringComparer.Ordinal), filePath: null);
-        var options = StoredStore.Fit(ServerOptions.From(settings), settings, new OsFileSystem());
+        var options = StoredStore.ReadOptions(settings, new OsFileSystem());
         return await new TestStore(options).StartAsync();
     }
 

@@ -41,30 +41,33 @@ public sealed class DirectoryEntriesTests : IDisposable
     }
 
     [Fact]
-    public async Task Settings_that_have_changed_are_restored()
+    public async Task Settings_that_have_changed_before_the_first_leader_are_changed_back()
     {
-        await ServerRuns.AssertServesAsync(_options);
-        var renamed = TestStore.From(
-            ("name", "store0"), ("data-dir", _options.DataPath), ("initial-cluster-token", "changed"),
-            ("listen-client-urls", $"http://{_options.ClientEndpoints[0]}"),
-            ("listen-peer-urls", $"http://{_options.PeerEndpoint}"),
-            ("initial-advertise-peer-urls", $"http://{_options.PeerEndpoint}"));
+        var options = TestStore.OptionsOf(2, _folder);
+        await using (await ServerRuns.StartAsync(options[0]))
+        {
+        }
+
         TroubleshootingPage.Explains(
-            "belongs to cluster", "restore directory or settings", await ServerRuns.RefusalOfAsync(renamed));
-        await ServerRuns.AssertServesAsync(_options);
+            "has no list of members yet",
+            "Change the settings back",
+            await ServerRuns.RefusalOfAsync(options[0] with { Members = [options[0].Self] }));
+        await using var cluster = await TestCluster.StartAsync(options);
+        await cluster.Stores[0].PutAsync("healthy", "again");
     }
 
     [Fact]
     public async Task Directories_that_were_exchanged_are_exchanged_again()
     {
         var options = TestStore.OptionsOf(2, _folder);
-        await using (await TestCluster.StartAsync(options))
+        await using (var first = await TestCluster.StartAsync(options))
         {
+            await ServerRuns.UntilMembersAreRecordedAsync(options);
         }
 
         TroubleshootingPage.Explains(
-            "belongs to store",
-            "restore directory or settings",
+            "belongs to the member",
+            "Use the member's own directory",
             await ServerRuns.RefusalOfAsync(options[0] with { DataPath = options[1].DataPath }));
         await using var cluster = await TestCluster.StartAsync(options);
         await cluster.Stores[0].PutAsync("healthy", "again");

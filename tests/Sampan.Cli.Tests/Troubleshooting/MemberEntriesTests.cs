@@ -76,6 +76,56 @@ public sealed class MemberEntriesTests : IDisposable
     }
 
     [Fact]
+    public async Task A_first_member_whose_disk_was_not_mounted_returns_with_its_disk()
+    {
+        var options = TestStore.OptionsOf(2, _folder);
+        var alone = options[0] with { Members = [options[0].Self] };
+        var first = await ServerRuns.StartAsync(alone);
+        await first.Server.Published;
+        var url = ClusterMember.Text(options[1].Self.PeerUrl);
+        var printed = await ServerRuns.ChangeMembersAsync(first, "add", "store1", "--peer-urls", url);
+        await using var second = await ServerRuns.StartAsync(ServerRuns.Follow(printed, options[1]));
+        await second.PutAsync("key", "kept");
+        await first.DisposeAsync();
+
+        var empty = alone with { DataPath = Path.Combine(_folder, "empty") };
+        TroubleshootingPage.Explains(
+            "has known another data directory", "mount it", await ServerRuns.FailureOfAsync(empty));
+
+        await using var again = await ServerRuns.StartAsync(alone);
+        Assert.Equal("kept", await again.GetAsync("key"));
+    }
+
+    [Fact]
+    public async Task A_copy_stops_and_its_original_goes_on()
+    {
+        await using var cluster = await StartThreeAsync();
+        var original = cluster.Stores[2].Options;
+        await cluster.Stores[2].DisposeAsync();
+        var copy = TestStore.OptionsOf(1, Path.Combine(_folder, "copy"))[0];
+        foreach (var file in Directory.GetFiles(original.DataPath, "*", SearchOption.AllDirectories))
+        {
+            var target = new FileInfo(Path.Combine(copy.DataPath, Path.GetRelativePath(original.DataPath, file)));
+            target.Directory!.Create();
+            File.Copy(file, target.FullName);
+        }
+
+        await using var again = await ServerRuns.StartAsync(original);
+        await Task.WhenAll(cluster.Stores.Take(2).Select(peer => again.Lines.WhenAsync(
+            $"connected to member {peer.Options.Self.Id:x}")));
+        var clone = original with
+        {
+            DataPath = copy.DataPath,
+            ClientEndpoints = copy.ClientEndpoints,
+            PeerEndpoint = copy.PeerEndpoint,
+        };
+
+        TroubleshootingPage.Explains(
+            "already runs and answers", "the one that has stopped", await ServerRuns.FailureOfAsync(clone));
+        await again.PutAsync("healthy", "still");
+    }
+
+    [Fact]
     public async Task A_member_with_a_damaged_log_is_replaced()
     {
         await using var cluster = await StartThreeAsync();

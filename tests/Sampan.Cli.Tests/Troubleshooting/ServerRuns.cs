@@ -3,6 +3,7 @@ using Sampan.Io;
 using Sampan.Server;
 using Sampan.Server.Options;
 using Sampan.TestClusters;
+using Sampan.TestSupport;
 
 namespace Sampan.Cli.Tests.Troubleshooting;
 
@@ -12,7 +13,7 @@ internal static class ServerRuns
     /// <summary>Starts a server. A node that joins a cluster asks its members first.</summary>
     public static async Task<TestStore> StartAsync(ServerOptions options, IFileSystem? files = null)
     {
-        var joining = new JoiningMember(options, new OsFileSystem(), new BootTimeProvider(), NullLogger.Instance);
+        var joining = new MemberStart(options, new OsFileSystem(), new BootTimeProvider(), NullLogger.Instance);
         var store = new TestStore(await joining.FitAsync(CancellationToken.None), files);
         try
         {
@@ -50,6 +51,14 @@ internal static class ServerRuns
         await store.PutAsync("healthy", "again");
         Assert.Equal("again", await store.GetAsync("healthy"));
     }
+
+    /// <summary>Waits until each of these running members has all of them in its file <c>members</c>.</summary>
+    public static Task UntilMembersAreRecordedAsync(params ServerOptions[] members) => Task.WhenAll(
+        from member in members
+        from other in members
+        let path = Path.Combine(member.DataPath, "members")
+        select Poll.UntilContainsAsync(
+            other.Name, () => File.Exists(path) ? File.ReadAllTextAsync(path) : Task.FromResult(string.Empty)));
 
     /// <summary>Runs <c>sampan member</c> at a server. Returns its output.</summary>
     public static async Task<string> ChangeMembersAsync(TestStore at, params string[] arguments)

@@ -72,7 +72,7 @@ internal static class PeerTargets
     private static byte[] WriteHello(Handshake hello)
     {
         var writer = new ByteWriter();
-        HandshakeCodec.Write(writer, hello);
+        HandshakeCodec.WriteHello(writer, hello);
         return writer.Written.ToArray();
     }
 

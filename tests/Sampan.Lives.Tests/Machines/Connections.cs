@@ -139,8 +139,9 @@ internal sealed class Connections : IPeerNetwork, ITransport, ITransportHandler
 
     public void Decide(Handshake handshake, IHandshakeReply reply) => Handler.Decide(
         handshake,
-        new Reply(reply, (reason, _) =>
+        new Reply(reply, (reason, shown) =>
         {
+            Show(shown, handshake.Boot);
             if (_refusals.Add(reason))
             {
                 _events.OnRefused($"store {handshake.Store}", reason);
@@ -183,6 +184,23 @@ internal sealed class Connections : IPeerNetwork, ITransport, ITransportHandler
     public void PeerUnreachable(StoreId store, GroupId group) => Handler.PeerUnreachable(_stores[store], group);
 
     public void SnapshotUnsent(StoreId store, SnapshotFrame frame) => Handler.SnapshotUnsent(_stores[store], frame);
+
+    // The simulated handshake has no hello after a refusal. A second process needs it to learn that it is a copy.
+    private void Show(Handshake? shown, BootId to)
+    {
+        if (shown is null)
+        {
+            return;
+        }
+
+        foreach (var computer in _world.Network.Pairs.SelectMany(pair => new[] { pair.First, pair.Second }).Distinct())
+        {
+            if (_world.Network.TryGet(computer, out var other) && other.Handler.Introduce(_wire.Store).Boot == to)
+            {
+                other.Answer(() => other.Handler.Decide(shown, new Reply(inner: null, (_, _) => { })));
+            }
+        }
+    }
 
     private bool IsCurrent(StoreConnection connection) => _routes[_stores[connection.Store]] == connection;
 

@@ -149,11 +149,6 @@ internal sealed class Cluster
             await Administrator.DecideAsync(member, new BeginRescue("the list of problems advised it"));
         }
 
-        if (problems.Exists(one => one.Advice.Contains("lower it with `sampan rule set`", StringComparison.Ordinal)))
-        {
-            await member.Placement.ProposeAsync(new SetRule(Placement.Rules.PlacementRule.Default), null, default);
-        }
-
         RefusedException.Unless(problem is null, $"{problem?.Code}: {problem?.Text}");
         RefusedException.Unless(health.Voters.ToHashSet().SetEquals(Members.Select(one => one.Id)), "other voters");
     });

@@ -29,7 +29,7 @@ internal sealed class Lifetime(World world, Administrator admin)
     public static void Run(World world)
     {
         var admin = Prepare(world);
-        var lifetime = new Lifetime(world, admin.Found(world.Choose([1, 3])).UseAllParts());
+        var lifetime = new Lifetime(world, admin.Found(world.Choose([1, 3, 5])).UseAllParts());
         for (var i = 0; i < Events; i++)
         {
             var next = world.Choose(lifetime.ListEvents());
@@ -50,7 +50,17 @@ internal sealed class Lifetime(World world, Administrator admin)
         while (Members.Count % 2 == 0 && world.Random.Chance(3, 4));
     }
 
-    public void Shrink() => admin.Remove(world.Choose(Members));
+    public void Shrink()
+    {
+        var leaving = world.Choose(Members);
+        if (world.Random.Chance(1, 2))
+        {
+            admin.AwaitSafeToStop(leaving);
+            leaving.Stop();
+        }
+
+        admin.Remove(leaving);
+    }
 
     public void Replace()
     {
@@ -99,6 +109,7 @@ internal sealed class Lifetime(World world, Administrator admin)
         Cluster.Do("hold", member => EtcdKeys.PutAsync(member, FeatureTable.HoldKey, Encoding.UTF8.GetBytes(used)));
         RestartAll();
         Cluster.AssertServes(Members);
+        Cluster.AwaitProblem("formats_held");
         var release = new DeleteRangeRequest { Key = EtcdKeys.KeyOf(FeatureTable.HoldKey) };
         Cluster.Do("release formats", member => member.EtcdAsync<DeleteRangeResponse>(release));
     }
@@ -152,11 +163,10 @@ internal sealed class Lifetime(World world, Administrator admin)
 
     public void Rescue()
     {
-        // A rescue keeps what a survivor has applied. After a crash, that lacks the entries of its last write to the
-        // log, because only the next write saves their commit index.
-        Cluster.Do("write after the safe records", Cluster.Transfers.WriteAsync);
         var lost = world.Shuffle(Members)[..2];
-        Lose(lost);
+        var isPowerCut = world.Random.Chance(1, 2);
+        Lose(isPowerCut ? [.. Members] : lost);
+        admin.Start(isPowerCut ? Members.Except(lost) : []);
         Array.ForEach(lost, admin.Remove);
         admin.Rescue();
     }
@@ -190,12 +200,14 @@ internal sealed class Lifetime(World world, Administrator admin)
         var mistakes = new Mistakes(world, admin);
         var sites = new Sites(world, admin);
         var disks = new Disks(world, admin);
+        var impostors = new Impostors(world, admin);
         Action[] always = [RestartAll, disks.HangBriefly, Restore, StopForDays, HoldFormats];
         Action[] ofThree =
         [
             .. always, Shrink, Replace, Move, RestartInTurn, CutOff, Recover, sites.LoseSite,
             disks.SlowOne, disks.HangOne, disks.FillOne, disks.DamageMessages, disks.DamageKeys,
             mistakes.StartWithWrongClock, mistakes.StartCopies, mistakes.StartOldDisk, mistakes.ChangeToken,
+            mistakes.RewriteSettings, impostors.StartClone, impostors.StartEmptyFirst,
             .. Cluster.Flags["defaults"] is "0.2" ? (Action[])[] : [mistakes.StartFencedSite, mistakes.StartWiped],
         ];
         return Members.Count switch

@@ -126,7 +126,17 @@ internal sealed class Mistakes(World world, Administrator admin)
         admin.Start(Members);
     }
 
-    private void AssertAcceptsNothing(Node node)
+    /// <summary>A template gives all members another list of founders, and restarts them.</summary>
+    public void RewriteSettings()
+    {
+        admin.StopAll();
+        Administrator.List(Members, "new");
+        Members.ForEach(member => member.Flags[Node.Peers] = world.Choose([member.Flags[Node.Peers], "x=http://x:1"]));
+        admin.Start(Members);
+        Administrator.List(Members, "existing");
+    }
+
+    public void AssertAcceptsNothing(Node node)
     {
         world.Pass(TimeSpan.FromSeconds(5));
         var refusal = node.Call(member => EtcdKeys.PutAsync(member, "lost", []));

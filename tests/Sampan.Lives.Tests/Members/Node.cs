@@ -20,6 +20,7 @@ internal sealed class Node
     public static readonly string DataPath = Path.GetFullPath("/member");
 
     private readonly World _world;
+    private Dictionary<string, string>? _firstFlags;
 
     public Node(World world, ulong number)
     {
@@ -41,6 +42,9 @@ internal sealed class Node
     public Computer Computer { get; }
 
     public Dictionary<string, string> Flags { get; }
+
+    /// <summary>The settings of its first start.</summary>
+    public Dictionary<string, string> FirstFlags => _firstFlags ?? Flags;
 
     public Settings Settings => Settings.Gather(Flags, new Dictionary<string, string>(StringComparer.Ordinal), null);
 
@@ -76,6 +80,7 @@ internal sealed class Node
     {
         _world.Note($"  start {Name}");
         Exit = null;
+        _firstFlags ??= new(Flags, StringComparer.Ordinal);
         _world.Observe(RunAsync(Computer.Launch()));
     }
 
@@ -136,9 +141,8 @@ internal sealed class Node
         var process = Computer.Process!;
         try
         {
-            var given = InitialMember.Fit(ServerOptions.From(Settings), Settings[Token], machine.Files);
-            var options = await new JoiningMember(
-                StoredStore.Fit(given, Settings, machine.Files), machine.Files, machine.Time, Computer)
+            var given = StoredStore.ReadOptions(Settings, machine.Files);
+            var options = await new MemberStart(given, machine.Files, machine.Time, Computer)
             {
                 AskAsync = peer => Connections.AskAsync(_world, Computer.Number, peer.PeerUrl.Host),
             }.FitAsync(CancellationToken.None);

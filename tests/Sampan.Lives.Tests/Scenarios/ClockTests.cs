@@ -52,6 +52,22 @@ public sealed class ClockTests(Simulator simulator)
     });
 
     [Fact]
+    public Task A_stopped_learner_does_not_count_against_the_majority_of_clocks() => simulator.RunAsync(world =>
+    {
+        var admin = new Administrator(world).Found(members: 3).UseAllParts();
+        var cluster = admin.Cluster;
+        var learner = admin.Add(cluster.CreateNode(), isLearner: true);
+        world.Pass(TimeSpan.FromSeconds(20));
+        learner.Stop();
+        admin.StopAll();
+
+        cluster.Members[0].Computer.ClockError = TimeSpan.FromHours(8);
+        admin.Start(cluster.Members);
+
+        cluster.AssertServes(cluster.Members);
+    });
+
+    [Fact]
     public Task Only_the_clocks_of_a_majority_expire_keys() => simulator.RunAsync(world =>
     {
         var cluster = new Administrator(world).Found(members: 3).Cluster;

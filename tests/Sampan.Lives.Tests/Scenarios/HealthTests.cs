@@ -144,13 +144,12 @@ public sealed class HealthTests(Simulator simulator)
     });
 
     [Fact]
-    public Task Three_of_five_founders_are_told_how_to_become_healthy() => simulator.RunAsync(world =>
+    public Task Three_of_five_founders_become_healthy_without_another_rule() => simulator.RunAsync(world =>
     {
         var admin = new Administrator(world).Found(members: 5).UseAllParts();
 
         new Lifetime(world, admin).Rescue();
 
-        admin.Cluster.AwaitProblem("copies_missing");
         admin.Cluster.AssertLikeNew();
     });
 

@@ -1,7 +1,9 @@
 using System.Text;
 using Sampan.Io;
+using Sampan.Lives.Tests.Loads;
 using Sampan.Lives.Tests.Machines;
 using Sampan.Lives.Tests.Members;
+using Sampan.Protocol.Etcd;
 using Sampan.Server.Members;
 using Sampan.Server.Options;
 
@@ -18,7 +20,7 @@ public sealed class IdentityTests(Simulator simulator)
     [InlineData("test", "store-9", false, "and is named test.")]
     [InlineData("test", "store-2", false, null)]
     [InlineData("m1", "store-9", false, "and lists none of the other members")]
-    [InlineData("m1", "store-2", true, "and that member still runs.")]
+    [InlineData("m1", "store-2", true, "already runs")]
     [InlineData("m1", "store-2", false, null)]
     public Task A_copy_is_refused_and_a_moved_member_is_not(string name, string peer, bool runs, string? refusal) =>
         simulator.RunAsync(world =>
@@ -34,8 +36,9 @@ public sealed class IdentityTests(Simulator simulator)
             copy.Flags[Node.State] = "existing";
             copy.Flags[Node.Peers] = $"{name}={copy.Url},m2=http://{peer}:1";
 
+            copy.MayFail = runs;
             copy.Start();
-            world.Pass(_moment);
+            world.Pass(2 * _moment);
 
             var answer = copy.Call(admin.Cluster.Loads[0].CheckAsync);
             Assert.Contains(refusal ?? "serves", answer ?? "serves", StringComparison.Ordinal);
@@ -63,8 +66,9 @@ public sealed class IdentityTests(Simulator simulator)
                 world.Pass(_moment);
             }
 
+            copy.MayFail = keepsUrl;
             copy.Start();
-            world.Pass(_moment);
+            world.Pass(2 * _moment);
 
             Assert.Contains(outcome, copy.Exit ?? "starts", StringComparison.Ordinal);
         });
@@ -85,21 +89,122 @@ public sealed class IdentityTests(Simulator simulator)
     [InlineData(true)]
     public Task The_only_founder_does_not_found_its_cluster_again(bool isRestored) => simulator.RunAsync(world =>
     {
-        var admin = new Administrator(world);
-        admin.Cluster.Flags["defaults"] = isRestored ? "0.3" : "0.2";
-        admin.Found(members: 1);
-        if (isRestored)
-        {
-            new Lifetime(world, admin).Restore();
-        }
-
-        admin.Add(admin.Cluster.CreateNode());
-        admin.Add(admin.Cluster.CreateNode());
-        admin.Cluster.AwaitNoProblem();
+        var admin = Grow(world, isRestored ? "0.3" : "0.2", isRestored);
 
         new Mistakes(world, admin).StartWiped();
 
         admin.UseAllParts();
+    });
+
+    [Theory]
+    [InlineData("0.2", false, false)]
+    [InlineData("0.2", false, true)]
+    [InlineData("0.3", true, false)]
+    public Task The_only_founder_stops_whenever_its_members_return(string defaults, bool isRestored, bool restarts) =>
+        simulator.RunAsync(world =>
+        {
+            var admin = Grow(world, defaults, isRestored);
+            var (first, others) = (admin.Cluster.Members[0], admin.Cluster.Members[1..]);
+            admin.StopAll();
+            first.Computer.Wipe();
+            first.MayFail = true;
+            first.Start();
+            world.Pass(TimeSpan.FromMinutes(1));
+            Assert.Null(first.Call(member => EtcdKeys.PutAsync(member, "alone", [])));
+            if (restarts)
+            {
+                first.Restart();
+            }
+
+            admin.Start(others);
+            world.Pass(_moment);
+            Assert.Contains("has known another data directory", first.Exit, StringComparison.Ordinal);
+
+            others.ForEach(member => member.Kill());
+            first.Start();
+            world.Pass(_moment);
+            Assert.Contains("is excluded from its cluster", first.Exit, StringComparison.Ordinal);
+        });
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public Task An_empty_founder_acknowledges_nothing_beside_its_running_members(bool isReplaced) =>
+        simulator.RunAsync(world =>
+        {
+            var admin = Grow(world, "0.2", isRestored: false);
+            var first = admin.Cluster.Members[0];
+            first.Kill();
+            first.Computer.Wipe();
+            first.MayFail = true;
+            if (isReplaced)
+            {
+                admin.Remove(first);
+                var request = new MemberAddRequest { PeerURLs = { first.Url } };
+                admin.Cluster.Do("add", member => member.EtcdAsync<MemberAddResponse>(request));
+            }
+
+            // The members dial about once a second.
+            world.CutOff([first.Computer]);
+            world.Plan(TimeSpan.FromSeconds(1.5), world.Heal);
+            first.Start();
+            world.Await(() => first.Running is not null || first.Exit is not null);
+
+            Assert.NotNull(first.Call(member => EtcdKeys.PutAsync(member, "lost", [])));
+            Assert.Contains("has known another data directory", first.Exit, StringComparison.Ordinal);
+        });
+
+    [Fact]
+    public Task A_clone_of_the_only_founder_is_refused_although_its_state_is_new() => simulator.RunAsync(world =>
+    {
+        var admin = Grow(world, "0.3", isRestored: false);
+        var (first, clone) = (admin.Cluster.Members[0], admin.Cluster.CreateNode());
+        first.Stop();
+        clone.Computer.CopyDisk(first.Computer);
+        Administrator.List([clone], "new");
+
+        clone.Start();
+        world.Pass(_moment);
+
+        Assert.Contains($"and is named {clone.Name}", clone.Exit, StringComparison.Ordinal);
+    });
+
+    [Fact]
+    public Task A_founder_ignores_a_later_list_of_founders_also_after_a_recovery() => simulator.RunAsync(world =>
+    {
+        var admin = new Administrator(world).Found(members: 3);
+        admin.Add(admin.Cluster.CreateNode());
+        admin.Cluster.AwaitNoProblem();
+
+        new Mistakes(world, admin).RewriteSettings();
+        admin.Cluster.AwaitNoProblem();
+
+        Administrator.List(admin.Cluster.Members, "new");
+        admin.StopAll();
+        admin.Recover(admin.Cluster.Members[0]);
+    });
+
+    [Fact]
+    public Task All_members_move_at_once_if_their_lists_have_the_new_addresses() => simulator.RunAsync(world =>
+    {
+        var admin = new Administrator(world).Found(members: 3).UseAllParts();
+        var (members, old) = (admin.Cluster.Members, admin.Cluster.Members.ToList());
+        admin.StopAll();
+        members.Clear();
+        members.AddRange(old.Select(_ => admin.Cluster.CreateNode()));
+        var list = old
+            .Zip(members, (was, now) => new ClusterMember { Id = was.Id, Name = was.Name, PeerUrl = new(now.Url) })
+            .ToArray();
+        foreach (var (was, now) in old.Zip(members))
+        {
+            now.Flags["name"] = was.Name;
+            now.Computer.CopyDisk(was.Computer);
+            KnownMembers.MaybeWrite(now.Computer.Files, Node.DataPath, list);
+        }
+
+        admin.Start(members);
+
+        admin.Cluster.AssertLikeNew();
     });
 
     [Fact]
@@ -189,4 +294,22 @@ public sealed class IdentityTests(Simulator simulator)
             Assert.Equal(!isValid, KnownMembers.MaybeWrite(files, "/", members));
             Assert.Equal(members, KnownMembers.Read(files, "/"));
         });
+
+    // Founds a cluster with one member, and adds two.
+    private static Administrator Grow(World world, string defaults, bool isRestored)
+    {
+        var admin = new Administrator(world);
+        admin.Cluster.Flags["defaults"] = defaults;
+        var first = admin.Found(members: 1).Cluster.Members[0];
+        if (isRestored)
+        {
+            new Lifetime(world, admin).Restore();
+            first.Flags[Node.State] = "new";
+        }
+
+        admin.Add(admin.Cluster.CreateNode());
+        admin.Add(admin.Cluster.CreateNode());
+        admin.Cluster.AwaitNoProblem();
+        return admin;
+    }
 }

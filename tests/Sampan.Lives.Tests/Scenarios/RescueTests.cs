@@ -41,6 +41,38 @@ public sealed class RescueTests(Simulator simulator)
         cluster.AssertLikeNew();
     });
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public Task A_rescue_keeps_the_last_write_before_a_power_cut(bool hasMissedElection) => simulator.RunAsync(world =>
+    {
+        var admin = new Administrator(world).Found(members: 5);
+        var (cluster, region) = (admin.Cluster, RegionNumber.ToGroup(RegionNumber.First));
+        cluster.Do("put", async member => await member.Keys.PutAsync("first", "1"));
+        admin.KeepThreeVoters();
+        cluster.Do("pause", member => PauseAsync(member, world.Now.AddDays(1)));
+        world.Pass(TimeSpan.FromSeconds(5));
+        var voters = cluster.Members.FindAll(member => member.StatusOf(region) is not null);
+        var (survivor, lost) = (voters[0], voters[1..]);
+        cluster.Lead(lost[0], region);
+        cluster.Do("put", async member => await member.Keys.PutAsync("last", "1"));
+        world.Pass(TimeSpan.FromSeconds(0.2));
+
+        survivor.Kill();
+        if (hasMissedElection)
+        {
+            cluster.Lead(lost[1], region);
+            world.Pass(TimeSpan.FromSeconds(20));
+        }
+
+        lost.ForEach(member => member.Kill());
+        survivor.Start();
+        lost.ForEach(admin.Remove);
+        admin.Rescue();
+
+        cluster.Do("get", async member => Assert.NotNull(await member.Keys.GetAsync("last")));
+    });
+
     private static async Task PauseAsync(Clients member, DateTimeOffset? until) =>
         await member.Placement.ProposeAsync(new PauseDecisions(until), term: null, default);
 }

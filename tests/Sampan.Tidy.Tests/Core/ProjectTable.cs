@@ -54,7 +54,7 @@ internal static class ProjectTable
         },
         new("MultiRaft", ProjectKind.Worker, ["Base", "Model", "Raft", "MultiRaft.Abstractions"], FirstEventId: 3000)
         {
-            Friends = ["Embedding", "Simulation", "Store"],
+            Friends = ["Embedding", "Server", "Simulation", "Store"],
         },
         new("Storage", ProjectKind.Worker, ["Base", "Model", "Io", "MultiRaft.Abstractions"], FirstEventId: 4000)
         {

@@ -232,7 +232,9 @@ public sealed class SnapshotLossTests
         away.Snapshots.CommitFault = new StorageDamagedException("a check sum is wrong");
         away.Start();
         cluster.Run(TimeSpan.FromSeconds(10));
-        Assert.InRange(offers, 5, 10);
+
+        // One offer at the start, and at most one after each election timeout.
+        Assert.InRange(offers, 5, 11);
         away.Snapshots.CommitFault = null;
         cluster.RunUntil(() => away.Commands(1).Count == 100);
     }

@@ -116,13 +116,13 @@ public sealed class StoreMessageCodecTests
     {
         var writer = new ByteWriter();
         var later = new TestHandler(9, 90).Introduce(new StoreId(1)) with { Address = "nine:1" };
-        HandshakeCodec.Write(writer, later with { Protocol = Handshake.NewestProtocol + 1 });
+        HandshakeCodec.WriteHello(writer, later with { Protocol = Handshake.NewestProtocol + 1 });
         writer.UInt64(1);
         Assert.True(HandshakeCodec.TryReadHello(new ByteReader(writer.Written.ToArray()), out var hello));
         Assert.Equal("nine:1", hello.Address);
 
         writer.Clear();
-        HandshakeCodec.Write(writer, later);
+        HandshakeCodec.WriteHello(writer, later);
         writer.UInt64(1);
         Assert.False(HandshakeCodec.TryReadHello(new ByteReader(writer.Written.ToArray()), out _));
     }

@@ -37,7 +37,7 @@ internal sealed class UnknownPeer : IDisposable
             writer.Byte(one);
         }
 
-        HandshakeCodec.Write(writer, facts);
+        HandshakeCodec.WriteHello(writer, facts);
         return Frame(FrameKind.Hello, PriorityClasses.Control, writer.Written);
     }
 

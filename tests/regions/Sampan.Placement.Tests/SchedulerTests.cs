@@ -417,10 +417,7 @@ public sealed class SchedulerTests
         "draining store, the others do not fit",
         "region 1 cannot be repaired: c is draining, but no member can take a new copy (d is in the zone y, which the "
         + "rule does not allow; e does not answer)")]
-    [InlineData(
-        "rule wants more voters than there are stores",
-        "region 1 (and 1 more) cannot be repaired: it has 3 voters, and its rule wants 5, but no member can take a new "
-        + "copy (all members have a copy)")]
+    [InlineData("rule wants more voters than there are stores", null)]
     [InlineData(
         "many requests for one key",
         "region 1 has more than 10000 requests/s and cannot be split: half of them are for the key m")]

@@ -218,7 +218,7 @@ public sealed class MembersTests : IDisposable
     private static string UrlOf(ServerOptions options) => ClusterMember.Text(options.Self.PeerUrl);
 
     private static Task<ServerOptions> FitAsync(ServerOptions options) =>
-        new JoiningMember(options, new OsFileSystem(), new BootTimeProvider(), NullLogger.Instance)
+        new MemberStart(options, new OsFileSystem(), new BootTimeProvider(), NullLogger.Instance)
             .FitAsync(CancellationToken.None);
 
     private static async Task AssertRefusedAsync(ServerOptions options, string part)

@@ -134,6 +134,9 @@ internal sealed class StoreHost : IDisposable
     /// </summary>
     public Func<GroupId, CancellationToken, Task> EnsureGroupAsync { get; init; } = (_, _) => Task.CompletedTask;
 
+    /// <summary>Returns why the cluster cannot create a missing group; null if no reason is known.</summary>
+    public Func<GroupId, string?> ExplainMissing { get; init; } = _ => null;
+
     /// <summary>Why some groups refuse writes on this store; null if none do.</summary>
     public string? Refusal => _declared.Ranges.Select(range => range.Refusal).OfType<string>().FirstOrDefault();
 

@@ -26,7 +26,8 @@ internal sealed class LocalChannel(GroupId group, StoreHost host) : IGroupChanne
             RequestOutcome.NotApplied,
             !host.IsOpen
                 ? "The store has not started."
-                : $"Group {group} has no replica on this store. The group was deleted or has not been created, or "
+                : host.ExplainMissing(group)
+                    ?? $"Group {group} has no replica on this store. The group was deleted or has not been created, or "
                     + "this store is not a member.")
         {
             // A remote caller can find the group on another store, if only this one has left it.

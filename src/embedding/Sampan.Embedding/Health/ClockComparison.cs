@@ -60,9 +60,7 @@ internal sealed class ClockComparison(LocalStore host, StoreQuestions questions,
         }
 
         // The own clock comes first, so it is preferred.
-        var largest = host.Statuses.Select(status => status.Configuration).MaxBy(one => one.Members.Length);
-        var stores = (largest?.Members.ToArray() ?? []).Select(member => member.Store).Distinct()
-            .OrderByDescending(store => store == host.Self);
+        var stores = FindVoters().OrderByDescending(store => store == host.Self);
         var begun = clock.GetTimestamp();
         var times = await Task.WhenAll(stores.Select(store => ReadAsync(store, begun, stopping)))
             .ConfigureAwait(false);
@@ -89,6 +87,14 @@ internal sealed class ClockComparison(LocalStore host, StoreQuestions questions,
 
         bool IsOfMajority(DateTimeOffset? time) =>
             2 * times.Count(other => (other - time)?.Duration() <= StoreClock.Tolerance) > times.Length;
+    }
+
+    // Writes go on without any learner, so only the voters make up the majority of clocks.
+    private IEnumerable<StoreId> FindVoters()
+    {
+        var largest = host.Statuses.Select(status => status.Configuration).MaxBy(one => one.Voters.Length)
+            ?? Configuration.Empty;
+        return largest.Members.ToArray().Where(member => IsVoter(largest, member)).Select(one => one.Store).Distinct();
     }
 
     private bool Confirm(DateTimeOffset time, long timestamp)

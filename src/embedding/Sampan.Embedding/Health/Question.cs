@@ -59,6 +59,12 @@ internal enum Question : byte
     /// <summary>The receiver freezes all regions for a moment, which gives a learner a recovery point.</summary>
     Freeze = 41,
 
+    /// <summary>The receiver sends the term and the index of the last entry of a region.</summary>
+    LastEntry = 42,
+
+    /// <summary>The receiver applies the whole log of a lost region. It answers 1 when that is done.</summary>
+    WholeLog = 43,
+
     /// <summary>The receiver sends its metrics, health or problems, for the dashboard of the sender.</summary>
     Page = 50,
 }

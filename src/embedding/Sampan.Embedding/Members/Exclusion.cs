@@ -19,16 +19,21 @@ internal sealed class Exclusion(LocalStore host, HostOptions options, IFileSyste
 
     /// <summary>Why the store must not start; null if it may.</summary>
     public string? Refusal => !files.FileExists(_path) ? null
-        : "This store is excluded from its cluster, after `sampan recover` on another store or after the loss of its "
-            + "disk. If that cluster runs, move the data directory away, and add the store again. If you have stopped "
-            + $"that cluster for good, delete the file {_path} to start this store.";
+        : "This store is excluded from its cluster, after `sampan recover` on another store, after the loss of its "
+            + "disk, or as a copy. If that cluster runs, move the data directory away, and add the store again. If you "
+            + $"have stopped that cluster for good, delete the file {_path} to start this store.";
 
     /// <summary>Writes the file if the store has learned of its exclusion. Returns whether it is written.</summary>
-    public async Task<bool> MaybeRecordAsync() => _isRecorded
-        || (options.RemembersExclusion && host.Store.IsFenced && await RecordAsync().ConfigureAwait(false));
+    public async Task<bool> MaybeRecordAsync()
+    {
+        var isRemembered = options.RemembersExclusion || host.Store.Impostor is not null;
+        if (_isRecorded || !isRemembered || !host.Store.IsFenced)
+        {
+            return _isRecorded;
+        }
 
-    /// <summary>Writes the file.</summary>
-    public Task<bool> RecordAsync() => host.RunBlockingAsync("exclusion", Record);
+        return await host.RunBlockingAsync("exclusion", Record).ConfigureAwait(false);
+    }
 
     private bool Record()
     {

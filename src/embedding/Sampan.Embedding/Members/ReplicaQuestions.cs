@@ -162,6 +162,27 @@ internal sealed class ReplicaQuestions(LocalStore host, StoreQuestions questions
         }
     }
 
+    /// <summary>Answers <see cref="Question.LastEntry"/>.</summary>
+    public byte[] DescribeLastEntry(ByteReader question)
+    {
+        var status = host.StatusOf(new GroupId(question.UInt64()));
+        return StoreQuestions.Encode(status?.LastTerm ?? 0, status?.LastIndex ?? 0);
+    }
+
+    /// <summary>Answers <see cref="Question.WholeLog"/>.</summary>
+    public async Task<byte[]> ApplyWholeLogAsync(GroupId region)
+    {
+        try
+        {
+            await host.Store.ApplyWholeLogAsync(region, CancellationToken.None).ConfigureAwait(false);
+            return [1];
+        }
+        catch (RaftException exception) when (exception.Code == RaftErrorCode.Busy)
+        {
+            return [0];
+        }
+    }
+
     /// <summary>Answers <see cref="Question.Replica"/>.</summary>
     public byte[] Describe(ByteReader question)
     {

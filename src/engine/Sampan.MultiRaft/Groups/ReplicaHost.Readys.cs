@@ -100,6 +100,7 @@ internal sealed partial class ReplicaHost
             AppliedIndex = status.AppliedIndex,
             FirstIndex = status.FirstIndex,
             LastIndex = status.LastIndex,
+            LastTerm = _core.TryGetTerm(status.LastIndex, out var lastTerm) ? lastTerm : 0,
             Configuration = status.Configuration.Configuration,
             IsConfigurationCommitted = status.Configuration.Index <= status.HardState.Commit,
             IsOutOfSpace = _store.IsOutOfSpace,

@@ -460,6 +460,9 @@ internal sealed partial class ReplicaHost
             case RequestKind.ContinueAlone:
                 ForcedConfiguration.Execute(_store, _core, request, now);
                 break;
+            case RequestKind.ApplyWholeLog:
+                ForcedConfiguration.ApplyWholeLog(_store, _core, request, now);
+                break;
             case RequestKind.Snapshot:
                 Invariant.Holds(Queue is not null);
                 _store.ApplyWorkers.Enqueue(new ApplyWork(Queue) { SnapshotRequest = request });

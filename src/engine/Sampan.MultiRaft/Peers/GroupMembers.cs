@@ -11,6 +11,9 @@ internal sealed class GroupMembers
     private readonly Dictionary<GroupId, Configurations> _groups = [];
     private readonly SortedDictionary<StoreId, List<Named>> _stores = [];
 
+    // The groups that have committed an incarnation of each store.
+    private readonly Dictionary<StoreId, SortedSet<GroupId>> _committedIn = [];
+
     /// <summary>The number of groups.</summary>
     public int Count => _groups.Count;
 
@@ -26,6 +29,26 @@ internal sealed class GroupMembers
 
     /// <summary>The newest committed configuration of a group; null if there is none.</summary>
     public Configuration? CommittedOf(GroupId group) => _groups.GetValueOrDefault(group).Committed;
+
+    /// <summary>The address of a store in the newest configuration of a group; null if it has none.</summary>
+    public string? AddressIn(GroupId group, StoreId store)
+    {
+        var (committed, newest) = _groups.GetValueOrDefault(group);
+        return (newest ?? committed)?.Members.ToArray().LastOrDefault(member => member.Store == store).Address;
+    }
+
+    /// <summary>The lowest group that has committed an incarnation of a store, and that incarnation.</summary>
+    public (GroupId Group, Incarnation Incarnation)? FindCommitted(StoreId store)
+    {
+        if (_committedIn.GetValueOrDefault(store) is not { Count: > 0 } groups)
+        {
+            return null;
+        }
+
+        // During a readmission, the later replica has the present disk.
+        var members = BoundMembersOf(CommittedOf(groups.Min)).Where(member => member.Store == store);
+        return (groups.Min, members.MaxBy(member => member.Replica).Incarnation);
+    }
 
     /// <summary>Whether a committed configuration cannot be read by stores that know no addresses.</summary>
     public bool NeedAddresses => _groups.Values.Any(group => group.Committed is { } committed
@@ -48,11 +71,25 @@ internal sealed class GroupMembers
 
     private void Set(GroupId group, Configurations next)
     {
+        foreach (var member in BoundMembersOf(CommittedOf(group)))
+        {
+            _committedIn[member.Store].Remove(group);
+        }
+
+        foreach (var member in BoundMembersOf(next.Committed))
+        {
+            _committedIn.TryAdd(member.Store, []);
+            _committedIn[member.Store].Add(group);
+        }
+
         // Added first, so that a store which both name keeps its place.
         Add(next, 1);
         Add(_groups.GetValueOrDefault(group), -1);
         _groups[group] = next;
     }
+
+    private static IEnumerable<Member> BoundMembersOf(Configuration? configuration) =>
+        (configuration?.Members.ToArray() ?? []).Where(member => member.Incarnation.IsBound);
 
     // Members of the committed configuration, and members that only the newest configuration contains.
     private void Add(Configurations configurations, int change)

@@ -10,11 +10,19 @@ namespace Sampan.MultiRaft.Peers;
 /// </summary>
 internal sealed class LivePeer
 {
+    private const int RivalsMax = 16;
+
     private readonly Incarnation _self;
     private readonly IReadOnlyList<CommandNames> _ownCommands;
 
     // As it told last; empty if it never did.
     private IReadOnlyList<CommandNames> _commands = [];
+
+    // Other processes of the store, and the value of _answeredTicks when each of them first connected.
+    private readonly Dictionary<BootId, int> _rivals = [];
+    private int _answeredTicks;
+    private int _silentTicks;
+    private bool _hasAnswered;
 
     /// <summary>A store whose handshake was accepted by this one.</summary>
     public LivePeer(Handshake own, Handshake accepted)
@@ -58,8 +66,13 @@ internal sealed class LivePeer
     /// <summary>Records another accepted handshake of the same incarnation, possibly of a new process run.</summary>
     public void Begin(Handshake accepted)
     {
-        Stream = accepted.Boot == Boot ? Stream : 0;
-        OpenStream = accepted.Boot == Boot ? OpenStream : 0;
+        if (accepted.Boot != Boot)
+        {
+            Stream = 0;
+            OpenStream = 0;
+            _rivals.Clear();
+        }
+
         Boot = accepted.Boot;
         Protocol = accepted.Protocol;
         Learn(accepted);
@@ -71,6 +84,9 @@ internal sealed class LivePeer
     /// </summary>
     public void Learn(Handshake facts)
     {
+        _hasAnswered = true;
+        _silentTicks = 0;
+
         // A later store may have used the hello of an earlier version.
         Protocol = Math.Max(Protocol, facts.Protocol);
         HasRecordedUs = facts.RecordedReceiver.IsBound ? facts.RecordedReceiver == _self : HasRecordedUs;
@@ -83,6 +99,26 @@ internal sealed class LivePeer
         }
 
         KnowsUs |= facts.RecordedReceiver == _self || MembershipProof.IsShown(facts, _self);
+    }
+
+    /// <summary>Counts an election timeout. A running store sends its facts once in each.</summary>
+    public void Tick()
+    {
+        _answeredTicks += _hasAnswered ? 1 : 0;
+        _silentTicks += _hasAnswered ? 0 : 1;
+        _hasAnswered = false;
+    }
+
+    /// <summary>Decides about another process with this incarnation, while this one is connected.</summary>
+    public ProcessDecision DecideOn(BootId process)
+    {
+        if (_rivals.Count > RivalsMax)
+        {
+            _rivals.Clear();
+        }
+
+        _rivals.TryAdd(process, _answeredTicks);
+        return PeerRules.ForSecondProcess(_silentTicks, _answeredTicks - _rivals[process]);
     }
 
     /// <summary>The store lost its data directory, and its records with it.</summary>

@@ -11,4 +11,10 @@ internal enum PeerClaim
 
     /// <summary>It is another one.</summary>
     Other = 2,
+
+    /// <summary>
+    /// It is another one, and the sender proves that a group which began on this disk has had this store with another
+    /// disk.
+    /// </summary>
+    KnewAnotherDisk = 3,
 }

@@ -17,4 +17,7 @@ internal enum PeerDecision
 
     /// <summary>This combination cannot occur.</summary>
     Impossible = 4,
+
+    /// <summary>This store stops serving: it has lost its data directory, and has begun a second history.</summary>
+    GiveUp = 5,
 }

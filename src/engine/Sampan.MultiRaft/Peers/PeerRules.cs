@@ -5,6 +5,9 @@ namespace Sampan.MultiRaft.Peers;
 /// </summary>
 internal static class PeerRules
 {
+    /// <summary>The number of election timeouts after which a process counts as silent, or as running.</summary>
+    public const int ProcessTicks = 3;
+
     /// <summary>The decision for the known facts and the incarnation in the handshake.</summary>
     public static PeerDecision For(PeerKnowledge known, PeerClaim claim) => (known, claim) switch
     {
@@ -16,6 +19,9 @@ internal static class PeerRules
         (PeerKnowledge.Recorded, PeerClaim.Same) => PeerDecision.Record,
         (PeerKnowledge.Recorded, _) => PeerDecision.Lost,
 
+        // The rows above come first: if each store has known another disk of the other, neither can stop the other.
+        (_, PeerClaim.KnewAnotherDisk) => PeerDecision.GiveUp,
+
         (PeerKnowledge.Named or PeerKnowledge.Unknown, PeerClaim.Same) => PeerDecision.Impossible,
         (PeerKnowledge.Named, _) => PeerDecision.Record,
 
@@ -25,4 +31,15 @@ internal static class PeerRules
         (_, PeerClaim.Same or PeerClaim.KnowsUs) => PeerDecision.Accept,
         _ => PeerDecision.Unknown,
     };
+
+    /// <summary>The decision about a second process with the incarnation of a connected store.</summary>
+    /// <param name="silentTicks">The election timeouts since the last facts of the first process.</param>
+    /// <param name="answeredTicks">Those in which it has sent facts, since the second process first connected.</param>
+    public static ProcessDecision ForSecondProcess(int silentTicks, int answeredTicks) =>
+        (silentTicks, answeredTicks) switch
+        {
+            ( >= ProcessTicks, _) => ProcessDecision.Replace,
+            (_, > ProcessTicks) => ProcessDecision.Stop,
+            _ => ProcessDecision.Wait,
+        };
 }

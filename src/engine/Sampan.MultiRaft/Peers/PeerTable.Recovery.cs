@@ -15,6 +15,11 @@ internal sealed partial class PeerTable
 
     private string? FencingRefusalOf(Handshake other)
     {
+        if (_impostor is not null)
+        {
+            return _impostor;
+        }
+
         if (other.RecoveryGeneration > _recovery.Generation && MayBeReadmitted && HasNeverTakenPart)
         {
             // A founder that has lost its disk was not excluded. It joins the recovery like any other empty store.

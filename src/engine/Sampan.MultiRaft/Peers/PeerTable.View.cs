@@ -33,12 +33,14 @@ internal sealed partial class PeerTable
             .Append(new RecordedStore(_self.Store, _self.Incarnation) { Address = _self.Address })
             .OrderBy(known => known.Store);
         _facts = (_facts ?? GroupFacts.None).Update(
-            _recovery.Fenced, _overtaken, _activation.Groups, _fenced, [.. recorded]);
+            Fenced, _overtaken, _activation.Groups, _fenced, [.. recorded]);
         return new PeerView(_recovery.Sign(_self), _facts, peers, [.. _pending.All], KnownIncarnations())
         {
             Addresses = KnownAddresses(out var contacts),
             Contacts = contacts,
             MayBeReadmitted = MayBeReadmitted,
+            IsImpostor = _impostor is not null,
+            Committed = CommittedDisks(),
             UnknownCommands = _live.Where(pair => pair.Value.UnknownCommands.Count > 0)
                 .ToDictionary(pair => pair.Key, pair => pair.Value.UnknownCommands),
             OtherCommands = _live.Where(pair => pair.Value.OtherCommands.Count > 0)
@@ -90,8 +92,7 @@ internal sealed partial class PeerTable
             var members = _groups.On(store);
             var peer = _live.GetValueOrDefault(store);
             var reported = peer?.Address;
-            string?[] addresses =
-                [reported, .. members.Select(member => member.Address), pending.GetValueOrDefault(store)];
+            string?[] addresses = [reported, .. ConfiguredAddresses(store), pending.GetValueOrDefault(store)];
             known[store] = [.. addresses.OfType<string>().Distinct(StringComparer.Ordinal)];
             if (peer is { OpenStream: > 0 } && members.Any(member => !member.Incarnation.IsBound
                 || !string.Equals(member.Address, reported ?? member.Address, StringComparison.Ordinal)))
@@ -120,6 +121,26 @@ internal sealed partial class PeerTable
 
         contacts = [.. incomplete.Take(PendingPeers.Max)];
         return known;
+    }
+
+    // Other groups can still have an address that the list of members has corrected.
+    private IEnumerable<string?> ConfiguredAddresses(StoreId store) =>
+        MemberList is { } list && _groups.AddressIn(list, store) is { } listed
+            ? [listed]
+            : _groups.On(store).Select(member => member.Address);
+
+    private SortedDictionary<StoreId, (GroupId, Incarnation)> CommittedDisks()
+    {
+        var disks = new SortedDictionary<StoreId, (GroupId, Incarnation)>();
+        foreach (var store in _groups.Stores)
+        {
+            if (_groups.FindCommitted(store) is { } disk)
+            {
+                disks[store] = disk;
+            }
+        }
+
+        return disks;
     }
 
     // Committed incarnations override the recorded one.
@@ -156,7 +177,7 @@ internal sealed partial class PeerTable
     private bool MayReplaceRecord(StoreId store, Incarnation incarnation) =>
         _groups.On(store).All(member => member.Incarnation == incarnation);
 
-    private PeerDecision DecisionOn(StoreId store, Incarnation came, bool knowsUs)
+    private PeerDecision DecisionOn(StoreId store, Incarnation came, bool knowsUs, bool knewAnotherDisk = false)
     {
         var known = KnownOf(store);
         var isSame = known switch
@@ -165,12 +186,22 @@ internal sealed partial class PeerTable
             PeerKnowledge.Named or PeerKnowledge.Unknown => false,
             _ => _records.TryGetValue(store, out var record) && record.Incarnation == came,
         };
-        if (!isSame && knowsUs && known is PeerKnowledge.Committed or PeerKnowledge.Recorded && HasOnlyHistory)
+        if (isSame)
+        {
+            return PeerRules.For(known, PeerClaim.Same);
+        }
+
+        if (knewAnotherDisk)
+        {
+            return PeerRules.For(known, PeerClaim.KnewAnotherDisk);
+        }
+
+        if (knowsUs && known is PeerKnowledge.Committed or PeerKnowledge.Recorded && HasOnlyHistory)
         {
             known = PeerKnowledge.Listed;
         }
 
-        return PeerRules.For(known, isSame ? PeerClaim.Same : knowsUs ? PeerClaim.KnowsUs : PeerClaim.Other);
+        return PeerRules.For(known, knowsUs ? PeerClaim.KnowsUs : PeerClaim.Other);
     }
 
     private PeerKnowledge KnownOf(StoreId store)

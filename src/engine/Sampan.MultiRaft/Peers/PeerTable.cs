@@ -36,6 +36,12 @@ internal sealed partial class PeerTable
     // Groups that have committed another incarnation of this store.
     private readonly SortedSet<GroupId> _fenced = [];
 
+    // Groups whose local replica began with a bootstrap marker.
+    private readonly HashSet<GroupId> _founded = [];
+
+    // Handshakes that wait until it is known whether the connected process of their store still runs.
+    private readonly SortedDictionary<StoreId, (Handshake Hello, IHandshakeReply Reply)> _secondProcesses = [];
+
     // Stores that the settings name.
     private readonly HashSet<StoreId> _listed;
     private readonly PendingPeers _pending = new();
@@ -49,6 +55,9 @@ internal sealed partial class PeerTable
     // Groups that were created here before the store joined a recovery, and why they take no part.
     private readonly SortedDictionary<GroupId, string> _overtaken = [];
     private readonly RecoveryState _recovery;
+
+    // Why this store is not the one that it claims to be; null if no peer has proved that.
+    private string? _impostor;
     private PeerView? _view;
     private GroupFacts? _facts;
 
@@ -87,7 +96,7 @@ internal sealed partial class PeerTable
     /// <summary>Why a group waits or is fenced, as a sentence; null if none is.</summary>
     public string? Explain()
     {
-        if (_recovery.Fenced is { } fenced)
+        if (Fenced is { } fenced)
         {
             return fenced;
         }
@@ -127,6 +136,7 @@ internal sealed partial class PeerTable
         }
 
         RecordNamedStores(initial);
+        _founded.Add(group);
         _own[group] = OwnReplica(initial);
         SetCommitted(group, initial);
         Hold(initial.RecoveryGeneration);
@@ -203,6 +213,7 @@ internal sealed partial class PeerTable
     {
         _groups.Remove(group);
         _fenced.Remove(group);
+        _founded.Remove(group);
         _own.Remove(group);
         _activation.Settle(group);
         _overtaken.Remove(group);
@@ -221,6 +232,7 @@ internal sealed partial class PeerTable
             return;
         }
 
+        NoteIfImpostor(handshake);
         if (RefusalOf(handshake) is { } refusal)
         {
             // A store that a recovery excluded must learn it, also if it opened the connection and sent its handshake
@@ -232,13 +244,24 @@ internal sealed partial class PeerTable
         }
 
         var (store, incarnation) = (handshake.Store, handshake.Incarnation);
-        var decision = DecisionOn(store, incarnation, MembershipProof.IsShown(handshake, _self.Incarnation));
+        var knowsUs = MembershipProof.IsShown(handshake, _self.Incarnation);
+        var decision = DecisionOn(store, incarnation, knowsUs, KnewAnotherDisk(handshake));
+        if (decision == PeerDecision.GiveUp)
+        {
+            GiveUp(Refusals.AnotherDisk(_self.Store, handshake));
+        }
+
         if (RefusalOf(decision, store, incarnation) is { } sentence)
         {
             // The data directory that had recorded this store is lost.
             _live.GetValueOrDefault(store)?.Forgets();
             NotePending(decision, handshake);
             reply.Refuse(sentence);
+            return;
+        }
+
+        if (MaybeKeepOut(handshake, reply))
+        {
             return;
         }
 
@@ -284,6 +307,7 @@ internal sealed partial class PeerTable
         {
             peer.OpenStream = 0;
             _view = null;
+            DecideOnSecondProcesses();
         }
     }
 
@@ -350,7 +374,7 @@ internal sealed partial class PeerTable
             // so the refusal is sent on it, and repeated: a store that the recovery excluded must not continue beside
             // this one.
             _live.Remove(from.Store);
-            if (_recovery.Fenced is null && _recovery.Generation > facts.RecoveryGeneration)
+            if (Fenced is null && _recovery.Generation > facts.RecoveryGeneration)
             {
                 _helloUpdates.Enqueue(new HelloUpdate(from.Store, Introduce(from.Store)));
             }
@@ -376,6 +400,12 @@ internal sealed partial class PeerTable
     {
         _helloUpdates.Clear();
         _pending.Tick();
+        foreach (var peer in _live.Values)
+        {
+            peer.Tick();
+        }
+
+        DecideOnSecondProcesses();
         foreach (var (store, (address, ticks)) in _invited.ToArray())
         {
             _invited[store] = (address, ticks - 1);
@@ -399,22 +429,21 @@ internal sealed partial class PeerTable
     /// </summary>
     public bool TryTakeDisconnection(out Disconnection disconnection) => _disconnections.TryDequeue(out disconnection);
 
-    private string? RefusalOf(Handshake other)
+    private string? RefusalOf(Handshake other) => other switch
     {
-        var self = _self;
-        var refusal = other.ClusterId != self.ClusterId ? Refusals.Cluster(other)
-            : !HasCommonProtocol(other) ? Refusals.Protocol(self, other)
-            : other.Store.Value == 0 || !other.Incarnation.IsBound ? Refusals.NotAMember(self)
-            : other.Store == self.Store ? Refusals.OwnId(self, other)
-            : other.Protocol < Handshake.AddressProtocol && _groups.NeedAddresses ? Refusals.TooOld(other)
-            : null;
-        return refusal ?? FencingRefusalOf(other);
-    }
+        _ when other.ClusterId != _self.ClusterId => Refusals.Cluster(other),
+        _ when !HasCommonProtocol(other) => Refusals.Protocol(_self, other),
+        { Store.Value: 0 } or { Incarnation.IsBound: false } => Refusals.NotAMember(_self),
+        _ when other.Store == _self.Store => Refusals.OwnId(_self, other),
+        { Protocol: < Handshake.AddressProtocol } when _groups.NeedAddresses => Refusals.TooOld(other),
+        _ => FencingRefusalOf(other),
+    };
 
     private string? RefusalOf(PeerDecision decision, StoreId store, Incarnation came) => decision switch
     {
         PeerDecision.Lost when KnownOf(store) == PeerKnowledge.Committed => Refusals.OtherIncarnation(store, came),
         PeerDecision.Lost => Refusals.NotTheRecorded(store, came, HasCommittedMember),
+        PeerDecision.GiveUp => _impostor,
         PeerDecision.Unknown => Refusals.Unknown(store),
         PeerDecision.Record when !_records.ContainsKey(store) && _records.Count >= StoresMax =>
             Refusals.TooMany(_self.Store, store, StoresMax),

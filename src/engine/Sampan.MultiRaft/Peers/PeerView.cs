@@ -32,8 +32,18 @@ internal sealed class PeerView
     /// </summary>
     public GroupFacts Facts { get; }
 
-    /// <summary>Why the store is fenced: a recovery excluded it (I-36); null if it is not.</summary>
+    /// <summary>Why the store is fenced: a recovery excluded it (I-36), or it is an impostor; otherwise null.</summary>
     public string? Fenced => Facts.Fenced;
+
+    /// <summary>
+    /// Whether the store is fenced because it is not the store that it claims to be: it has lost its disk, or it is a
+    /// copy. A restart does not change that.
+    /// </summary>
+    public bool IsImpostor { get; init; }
+
+    /// <summary>For each store: the lowest group that has committed its incarnation, and that incarnation.</summary>
+    public IReadOnlyDictionary<StoreId, (GroupId Group, Incarnation Incarnation)> Committed { get; init; } =
+        new SortedDictionary<StoreId, (GroupId, Incarnation)>();
 
     /// <summary>Stores that other members may not know yet; see <see cref="Handshake.Contacts"/>.</summary>
     public IReadOnlyList<StoreContact> Contacts { get; init; } = [];
@@ -106,6 +116,9 @@ internal sealed class PeerView
         Acquaintance = _known.TryGetValue(receiver, out var known)
             ? MembershipProof.Of(_self, known[new Prng(attempt).NextBelow(known.Length)])
             : 0,
+        Expected = Committed.TryGetValue(receiver, out var disk)
+            ? new ExpectedDisk(receiver, disk.Group, MembershipProof.Of(_self, disk.Incarnation))
+            : default,
         Commands = [],
     };
 

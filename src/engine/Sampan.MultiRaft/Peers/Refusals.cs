@@ -98,11 +98,22 @@ internal static class Refusals
             : "No group on this store has had a leader yet: if the cluster never had one, empty all data directories "
                 + "and start again; otherwise, replace the store by a membership change");
 
+    /// <summary>Another store proves that this one has lost its data directory.</summary>
+    public static string AnotherDisk(StoreId self, Handshake other) =>
+        $"store {other.Store} ({other.Address ?? "without an address"}) has known another data directory at the "
+        + $"address of store {self}: store {self} has lost its data, and must not begin a second history. "
+        + "Replace it by a membership change";
+
+    /// <summary>Two processes run with the same incarnation.</summary>
+    public static string SecondProcess(StoreId store, StoreId by) =>
+        $"store {store} already runs and answers store {by}, so one of its two processes has a copy of the data "
+        + "directory. A copy would corrupt the cluster: create a second cluster from a backup";
+
     private static string Versions(Handshake store) => store.ProtocolMin == store.Protocol
         ? $"version {store.Protocol}"
         : $"versions {store.ProtocolMin} to {store.Protocol}";
 
     /// <summary>Newer handshakes of the same store are waiting.</summary>
     public static string Superseded(StoreId store) =>
-        $"newer connections of store {store} wait for the same record; this one is closed";
+        $"newer connections of store {store} wait for the same decision; this one is closed";
 }

@@ -41,4 +41,7 @@ internal enum RequestKind : byte
 
     /// <summary>Make this store's replica the only member of its group.</summary>
     ContinueAlone = 12,
+
+    /// <summary>Commits all entries of a replica whose group has lost its majority for good.</summary>
+    ApplyWholeLog = 13,
 }

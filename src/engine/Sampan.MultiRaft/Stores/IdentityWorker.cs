@@ -61,6 +61,9 @@ internal sealed class IdentityWorker : IWorker, IRecordLog, IRecordWaiter
         _table = new PeerTable(self, this, dependencies.Recovered.Records, options.Peers)
         {
             MayBeReadmitted = options.MayBeReadmitted,
+            MemberList = options.MemberList,
+            FoundsAlone = options.FoundsAlone,
+            YieldsToOtherClusters = options.YieldsToOtherClusters,
         };
         foreach (var group in dependencies.Recovered.Groups)
         {

@@ -38,18 +38,11 @@ internal sealed class TransportInbox : ITransportHandler
     /// <summary>Whether the votes of a store count. It is also called for pre-votes. Set before the start.</summary>
     public Func<StoreId, bool> MayElect { get; set; } = static _ => true;
 
-    /// <summary>The handshake of the last store that has tried to connect; null if none has.</summary>
-    public Handshake? LastCaller { get; private set; }
-
     /// <inheritdoc/>
     public Handshake Introduce(StoreId to) => _identity.Introduce(to);
 
     /// <inheritdoc/>
-    public void Decide(Handshake handshake, IHandshakeReply reply)
-    {
-        LastCaller = handshake.IsQuestion ? LastCaller : handshake;
-        _identity.Decide(handshake, reply);
-    }
+    public void Decide(Handshake handshake, IHandshakeReply reply) => _identity.Decide(handshake, reply);
 
     /// <inheritdoc/>
     public void Opened(StoreConnection connection) => _identity.Opened(connection);

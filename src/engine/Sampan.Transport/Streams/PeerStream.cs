@@ -337,7 +337,7 @@ internal sealed class PeerStream : IDisposable
     {
         var writer = new ByteWriter();
         writer.UInt64(Magic);
-        HandshakeCodec.Write(
+        HandshakeCodec.WriteHello(
             writer, UsesOldestHello ? handshake with { Protocol = Handshake.OldestProtocol } : handshake);
         Send(FrameKind.Hello, writer.Written);
     }

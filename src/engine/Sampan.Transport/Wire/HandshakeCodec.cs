@@ -15,6 +15,17 @@ internal static class HandshakeCodec
     private const int ContactsMax = byte.MaxValue;
     private const int ContactBytesMin = 8 + 16 + 4;
 
+    /// <summary>Writes a hello: the fields of a handshake, and those about the receiver.</summary>
+    public static void WriteHello(ByteWriter writer, Handshake hello)
+    {
+        Write(writer, hello);
+        if (hello.Protocol >= Handshake.ExpectationProtocol)
+        {
+            var (store, group, proof) = hello.Expected;
+            writer.UInt64(store.Value, group.Value, proof, hello.SecondProcess.Value);
+        }
+    }
+
     /// <summary>Writes a handshake.</summary>
     public static void Write(ByteWriter writer, Handshake handshake)
     {
@@ -89,6 +100,15 @@ internal static class HandshakeCodec
         }
 
         handshake = Read(ref reader);
+        if (handshake.Protocol >= Handshake.ExpectationProtocol)
+        {
+            handshake = handshake with
+            {
+                Expected = new(new StoreId(reader.UInt64()), new GroupId(reader.UInt64()), reader.UInt64()),
+                SecondProcess = new BootId(reader.UInt64()),
+            };
+        }
+
         return handshake.Protocol > Handshake.NewestProtocol ? !reader.IsDamaged : reader.IsComplete;
     }
 

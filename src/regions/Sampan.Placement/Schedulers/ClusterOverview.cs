@@ -37,8 +37,8 @@ public sealed class ClusterOverview
     /// <summary>Creates an overview of the regions of keys.</summary>
     /// <param name="state">The state of the placement group.</param>
     /// <param name="silence">
-    /// How long the present placement leader has not heard from each store. A new leader begins with zero, so a store
-    /// is replaced only after a silence that this leader has measured itself. Stores that are missing are not silent.
+    /// How long the store of the placement leader has not heard from each store, as it has measured itself. Stores that
+    /// are missing are not silent.
     /// </param>
     /// <param name="time">The present time.</param>
     /// <param name="options">The thresholds.</param>

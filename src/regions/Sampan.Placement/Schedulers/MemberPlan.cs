@@ -154,9 +154,9 @@ internal sealed class MemberPlan
             members.Add(next);
         }
 
-        // A cluster with one or two stores is no mistake. Neither is an empty region on all four stores.
-        if (members.Count < wanted && (!isVoter || _rule.Voters > Math.Max(members.Count, PlacementRule.Default.Voters)
-            || FindOthers(isVoter).Any(store => !store.Store.IsLearner)))
+        // The voters of a rule are an upper limit, so a cluster with fewer stores is no mistake.
+        var hasAllVoters = isVoter && FindOthers(isVoter).All(store => store.Store.IsLearner);
+        if (members.Count < wanted && !hasAllVoters)
         {
             NoteObstacle(Reason(), isVoter);
         }

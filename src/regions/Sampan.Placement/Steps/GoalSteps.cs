@@ -22,12 +22,39 @@ public static class GoalSteps
         goal.Kind switch
         {
             GoalKind.Members => OfMembers(state, region, goal.Voters ?? [], goal.Learners ?? []),
+            not GoalKind.Leader when region.HasOpenMove => new RegionStep { Kind = StepKind.FinishMove },
+            _ when FindDeparture(state, region) is { } departure => departure,
             GoalKind.Leader => OfLeader(state, region, goal.Leader),
-            _ when region.HasOpenMove => new RegionStep { Kind = StepKind.FinishMove },
             GoalKind.Split => OfSplit(state, region, goal, target),
             GoalKind.Merge => OfMerge(state, region, goal, target),
             _ => Impossible($"the kind of the goal is {(int)goal.Kind}, which this release does not know"),
         };
+
+    /// <summary>Finds the next step of a region without a goal.</summary>
+    internal static RegionStep FindWithoutGoal(PlacementState state, PresentRegion region) => region.HasOpenMove
+        ? new RegionStep { Kind = StepKind.FinishMove }
+        : FindDeparture(state, region) ?? Wait("the region has no goal");
+
+    // Returns the change that removes the members on removed stores; null if there are none, or they cannot leave now.
+    private static RegionStep? FindDeparture(PlacementState state, PresentRegion region)
+    {
+        var present = MemberStores.Of(region.Members, state);
+        var step = OfMembers(state, region, present.Voters, present.Learners);
+        return step.Kind == StepKind.ChangeMembers && present.Lost.Length == 0 ? step : null;
+    }
+
+    // A removed store leaves without a successor, unless it still contributes its copy while one can be found.
+    private static bool IsGone(PlacementState state, PresentRegion region, MemberStores present, ulong store)
+    {
+        if (state.Stores.GetValueOrDefault(store)?.IsRemoved != true)
+        {
+            return false;
+        }
+
+        var contributes = present.Voters.Contains(store) && region.IsConnected(store);
+        return !contributes
+            || state.Stores.All(one => one.Value.IsRemoved || one.Value.IsLearner || present.Voters.Contains(one.Key));
+    }
 
     private static RegionStep OfMembers(
         PlacementState state, PresentRegion region, ulong[] voters, ulong[] learners)
@@ -40,6 +67,8 @@ public static class GoalSteps
         }
 
         var present = MemberStores.Of(region.Members, state);
+        voters = Array.FindAll(voters, Stays);
+        learners = Array.FindAll(learners, Stays);
         if (present.Lost.Length == 0
             && present.Voters.SequenceEqual(voters) && present.Learners.SequenceEqual(learners))
         {
@@ -48,7 +77,7 @@ public static class GoalSteps
 
         // The goal was set when the region was reported as empty, or it merges into a region that has lost a voter.
         var wanted = new RuleTable(state.Rules).MostVotersOf(region.Region, KeyBounds.Of(region.Range));
-        if (voters.Length < Math.Min(present.Voters.Length, wanted))
+        if (voters.Length < Math.Max(1, Math.Min(present.Voters.Count(Stays), wanted)))
         {
             return Impossible($"region {region.Name} would have only {voters.Length} voters");
         }
@@ -64,6 +93,8 @@ public static class GoalSteps
             : present.Voters.Where(voters.Contains).FirstOrDefault(region.IsConnected) is var next and > 0
                 ? Transfer(region, next)
                 : Change(state, region, [.. voters, region.Store], [.. learners.Where(store => store != region.Store)]);
+
+        bool Stays(ulong store) => !IsGone(state, region, present, store);
     }
 
     private static RegionStep Change(PlacementState state, PresentRegion region, ulong[] voters, ulong[] learners)

@@ -145,6 +145,8 @@ internal sealed class RegionStore : IDisposable
     public void AddAnswers(StoreHost host)
     {
         Comparison = new RegionComparison(host, this);
+        host.Questions.Answer(Question.LastEntry, host.Replicas.DescribeLastEntry);
+        host.Questions.AnswerLater(Question.WholeLog, reader => host.Replicas.ApplyWholeLogAsync(new(reader.UInt64())));
         host.Questions.AnswerLater(Question.RegionHash, Comparison.AnswerAsync);
         host.Questions.AnswerLater(Question.Freeze, _ => Points?.AnswerAsync() ?? Task.FromResult<byte[]>([0]));
     }
@@ -177,7 +179,12 @@ internal sealed class RegionStore : IDisposable
             .. Comparison?.DeclareJobs(_options.ComparisonInterval) ?? [],
             Points.DeclareJob(),
             StoreJob.AsLeader(host, RegionNumber.Placement, "decide on regions", term =>
-                new PlacementLeader(host, _options.Placement, Goals, term) { Queue = queue, Store = this }.LeadAsync()),
+                new PlacementLeader(host, _options.Placement, Goals, term)
+                {
+                    Silence = agent.Silence,
+                    Queue = queue,
+                    Store = this,
+                }.LeadAsync()),
         ];
     }
 

@@ -13,6 +13,9 @@ internal sealed class ClusterEndpoints(ClusterWatch cluster, RegionStore regions
 {
     private volatile bool _hasCaughtUp;
 
+    /// <summary>A random number that tells this process from a copy of its member.</summary>
+    public ulong Process { get; init; }
+
     /// <summary>Returns the margins of the parts and the list of problems as JSON.</summary>
     public async Task<string> ReadProblemsAsync(CancellationToken cancellation)
     {
@@ -35,8 +38,12 @@ internal sealed class ClusterEndpoints(ClusterWatch cluster, RegionStore regions
             ["alarm"] = ProblemAlarms.NameOf(problem),
             ["consequence"] = problem.FollowsFrom(problems),
         });
-        return new JsonObject { ["problems"] = new JsonArray([.. items]), ["parts"] = new JsonArray([.. parts]) }
-            .ToJsonString();
+        return new JsonObject
+        {
+            ["problems"] = new JsonArray([.. items]),
+            ["parts"] = new JsonArray([.. parts]),
+            ["process"] = $"{Process:x}",
+        }.ToJsonString();
     }
 
     /// <summary>Answers whether the member with this name or ID may stop; this member if there is no name.</summary>

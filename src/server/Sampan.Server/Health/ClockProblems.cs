@@ -29,8 +29,8 @@ internal sealed class ClockProblems(StoreHost host, RegionStore regions, string 
         if (host.Time is StoreClock { RecentJump: { } jump })
         {
             yield return new(
-                "clock_jumped", Severity.Warning, name,
-                $"The clock of member {name} has jumped ahead by {jump.TotalSeconds:0} s, and most clocks agree.",
+                "clock_jumped", Severity.Warning, "cluster",
+                $"Most clocks have jumped ahead by {jump.TotalSeconds:0} s, as they do after a suspension.",
                 "Check the time. If it is wrong, keys and locks have expired early. This warning lasts for an hour.");
         }
 

@@ -110,9 +110,7 @@ internal sealed class ClusterProblems(ClusterHealth health, Func<ulong, string> 
             var text = PlacementWarnings.WithoutKey(warning);
             yield return new(
                 "placement", Severity.Warning, "regions", $"{char.ToUpperInvariant(text[0])}{text[1..]}.",
-                health.Placement.Rules.Any(rule => rule.Voters > Math.Max(health.Voters.Length, 3))
-                    ? "A rule wants more voters than the cluster has: add members, or lower it with `sampan rule set`."
-                    : "`sampan region list` shows all warnings.")
+                "`sampan region list` shows all warnings.")
             { MayPass = true };
         }
     }

@@ -9,6 +9,7 @@ using Sampan.MultiRaft.Abstractions;
 using Sampan.Queue.Catalog;
 using Sampan.Queue.Hosting;
 using Sampan.Server.Alarms;
+using Sampan.Server.Health;
 using Sampan.Server.Parts;
 using Sampan.Server.Stores;
 
@@ -19,14 +20,34 @@ namespace Sampan.Server.Members;
 /// </summary>
 internal sealed class UpgradePart(MemberCore member, StoreAlarms keys) : ServerPart
 {
+    // One job writes it. A report that sees it late shows the hold a moment later.
+    private bool _isHeld;
+
     /// <inheritdoc/>
     public override RequestDelegate Before(RequestDelegate next) =>
         http => http.Request is { Method: "GET", Path.Value: "/features" } ? AnswerAsync(http) : next(http);
 
     /// <inheritdoc/>
-    public override IEnumerable<StoreJob> DeclareJobs() => member.Options.Defaults.Has(DefaultCase.AutomaticUpgradeHold)
-        ? [StoreJob.Every(TimeSpan.FromMilliseconds(500), "hold back new formats", HoldAsync)]
-        : [];
+    public override IEnumerable<StoreJob> DeclareJobs()
+    {
+        yield return StoreJob.Every(TimeSpan.FromSeconds(2), "find a hold", NoteHoldAsync) with { IsOptional = true };
+        if (member.Options.Defaults.Has(DefaultCase.AutomaticUpgradeHold))
+        {
+            yield return StoreJob.Every(TimeSpan.FromMilliseconds(500), "hold back new formats", HoldAsync);
+        }
+    }
+
+    /// <inheritdoc/>
+    public override IEnumerable<Problem> FindProblems() => !_isHeld ? [] :
+    [
+        new(
+            "formats_held", Severity.Note, "cluster", "New formats are held back, so that a rollback stays possible.",
+            "When all members are upgraded and you need no rollback, run `sampan upgrade finish`."),
+    ];
+
+    private async Task NoteHoldAsync(CancellationToken stopping) =>
+        _isHeld = member.Host.StatusOf(EtcdGroup.Id)?.IsLeader == true
+            && await keys.ReadAsync(FeatureTable.HoldKey, stopping).ConfigureAwait(false) is not null;
 
     // A rolling upgrade begins its own hold, as `sampan upgrade hold` would.
     private async Task HoldAsync(CancellationToken stopping)

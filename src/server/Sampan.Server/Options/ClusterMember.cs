@@ -1,6 +1,7 @@
 using System.ComponentModel;
 using System.Security.Cryptography;
 using System.Text;
+using Sampan.Model;
 
 namespace Sampan.Server.Options;
 
@@ -30,6 +31,9 @@ public sealed record ClusterMember
     /// <summary>The ID of the cluster with these initial members.</summary>
     public static ulong ClusterIdOf(IEnumerable<ClusterMember> members) =>
         Hash(string.Join('\n', members.Select(member => member.Id).Order()));
+
+    /// <summary>Whether another member has the same host and port.</summary>
+    internal bool HasAddressOf(ClusterMember other) => StoreAddress.Of(PeerUrl) == StoreAddress.Of(other.PeerUrl);
 
     /// <inheritdoc/>
     public override string ToString() => $"{Name}={Text(PeerUrl)}";

@@ -107,7 +107,7 @@ public sealed record ServerOptions
     /// <summary>This member.</summary>
     public required ClusterMember Self { get; init; }
 
-    /// <summary>Whether <c>--initial-cluster-state</c> is <c>new</c>.</summary>
+    /// <summary>Whether this member founds the cluster, unless it has done so: the state is <c>new</c>.</summary>
     public required bool IsNewCluster { get; init; }
 
     /// <summary>The interval between heartbeats of a leader.</summary>
@@ -222,18 +222,28 @@ public sealed record ServerOptions
     /// <summary>The ID of the cluster.</summary>
     public ulong ClusterId => JoinedClusterId ?? ClusterMember.ClusterIdOf(Members);
 
-    /// <summary>The ID of the cluster that this member has joined; null: it follows from the initial members.</summary>
+    /// <summary>
+    /// Whether this member founds the cluster alone, at an address that other machines can dial. No other founder can
+    /// then notice that it has lost its disk.
+    /// </summary>
+    internal bool FoundsAlone => IsNewCluster && Members is [{ PeerUrl: { IsLoopback: false } url }]
+        && !SettingReader.IsWildcard(url);
+
+    /// <summary>The stored ID, or that of the joined cluster; null if it follows from the initial members.</summary>
     internal ulong? JoinedClusterId { get; init; }
 
     /// <summary>
     /// Reads and validates the settings, also against each other. Throws <see cref="SettingException"/> for a wrong
     /// one, with its name, its value and the allowed values. Does not use the disk or the network.
     /// </summary>
-    public static ServerOptions From(Settings settings)
+    public static ServerOptions From(Settings settings) => From(settings, hasMembers: false);
+
+    /// <summary>The same. If the data directory has recorded the members, any list of founders is accepted.</summary>
+    internal static ServerOptions From(Settings settings, bool hasMembers)
     {
         var reader = new SettingReader(settings);
         var name = NameOf(settings);
-        var members = MembersOf(settings, reader, name);
+        var members = hasMembers ? ListedIn(settings, reader, name) : MembersOf(settings, reader, name);
         var (heartbeat, election, roundTrip) = TimesOf(settings, reader);
         var quota = reader.Bytes("quota-backend-bytes", -1, long.MaxValue);
         var snapshotEntries = reader.Number("snapshot-count", 0, long.MaxValue);
@@ -255,7 +265,7 @@ public sealed record ServerOptions
             ConsulEndpoint = ConsulAddress.Read(settings, clientUrls),
             ClientTls = tls.Clients(clientUrls),
             AreCertificatesUsers = reader.Switch("client-cert-auth"),
-            PeerTls = tls.Peers(reader.Urls("listen-peer-urls"), members, self),
+            PeerTls = tls.Peers(reader.Urls("listen-peer-urls"), hasMembers ? [self] : members, self),
             SelfSignedYears = tls.SelfSignedYears,
             ClientUrls = ClientUrlsOf(settings, reader, members.Count),
             PeerEndpoint = peers[0],
@@ -444,6 +454,22 @@ public sealed record ServerOptions
             ? members
             : throw settings.Wrong(
                 settings.IsGiven(Cluster) ? Cluster : Advertised, "addresses that others can reach, not 0.0.0.0");
+    }
+
+    private static List<ClusterMember> ListedIn(Settings settings, SettingReader reader, string name)
+    {
+        var token = settings["initial-cluster-token"];
+        var self = ClusterMember.Of(name, reader.SingleUrl("initial-advertise-peer-urls"), token);
+        try
+        {
+            var others = reader.Members("initial-cluster", token)
+                .Where(member => member.Id != self.Id && !string.Equals(member.Name, name, StringComparison.Ordinal));
+            return [self, .. others];
+        }
+        catch (SettingException)
+        {
+            return [self];
+        }
     }
 
     private static (List<IPEndPoint> Clients, List<IPEndPoint> Peers) EndpointsOf(

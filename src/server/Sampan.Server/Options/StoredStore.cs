@@ -1,79 +1,80 @@
 using System.ComponentModel;
 using Sampan.Io;
+using Sampan.Server.Logging;
+using Sampan.Server.Members;
 using Sampan.Storage.Identity;
+using Sampan.Store;
 
 namespace Sampan.Server.Options;
 
-/// <summary>
-/// Adapts the settings to the store that the data directory already contains. At the first start, the IDs of the
-/// cluster and its members are computed from peer URLs and token. After that, the IDs in the directory are used, as in
-/// etcd.
-/// </summary>
+/// <summary>Reads the settings for the data directory that they name, which may already contain a store.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public static class StoredStore
 {
     /// <summary>
-    /// Returns the options to start with. They differ from the given ones in two cases: 1. The directory contains the
-    /// only member of a cluster, and the settings also name only one member, with another address or token. No other
-    /// store knows the old IDs, so the member can keep them. 2. An earlier release created the store with a variable
-    /// whose blanks or quotes are now removed. In all other cases, the start compares the IDs and refuses a directory
-    /// that belongs to another store. Writes nothing.
+    /// Returns the options for <see cref="MemberStart"/>. Throws <see cref="SettingException"/> for a wrong setting,
+    /// and <see cref="ServerFailedException"/> for an unusable directory. Writes nothing.
     /// </summary>
-    public static ServerOptions Fit(ServerOptions options, Settings settings, IFileSystem files)
+    public static ServerOptions ReadOptions(Settings settings, IFileSystem files)
     {
-        var stored = IdentityIn(options.DataPath, files);
-        if (IsOf(stored, options))
+        // An earlier release may have created the store with the blanks or quotes of a variable in its path or token.
+        if (settings.AsWritten is { } written && TryRead(written, files) is { } former && HasStore(former, files))
         {
-            return options;
+            return TryRead(settings, files) is { } present && HasStore(present, files) ? present : former;
         }
 
-        if (settings.AsWritten is { } written && TryFrom(written) is { } former
-            && IsOf(IdentityIn(former.DataPath, files), former))
-        {
-            return former;
-        }
-
-        if (stored is null || options.Members.Count != 1)
-        {
-            return options;
-        }
-
-        // The cluster ID is a hash of the IDs of all initial members. If the hash of this ID alone equals the stored
-        // cluster ID, this store was the only initial member.
-        var self = options.Self with { Id = stored.Store.Value };
-        return ClusterMember.ClusterIdOf([self]) == stored.ClusterId
-            ? options with { Members = [self], Self = self }
-            : options;
+        return Read(settings, files);
     }
 
-    private static bool IsOf(StoreIdentity? stored, ServerOptions options) =>
-        stored is not null && stored.ClusterId == options.ClusterId && stored.Store.Value == options.Self.Id;
-
-    private static ServerOptions? TryFrom(Settings settings)
-    {
-        try
-        {
-            return ServerOptions.From(settings);
-        }
-        catch (SettingException)
-        {
-            return null;
-        }
-    }
-
-    /// <summary>Also null if the directory cannot be read or is in use. The start reports that.</summary>
-    internal static StoreIdentity? IdentityIn(string path, IFileSystem files)
+    /// <summary>
+    /// Returns null if the directory contains no store. Throws <see cref="ServerFailedException"/> if the directory
+    /// cannot be read or is in use.
+    /// </summary>
+    internal static StoreIdentity? ReadIdentity(string path, IFileSystem files)
     {
         try
         {
             using var directory = StoreDirectory.OpenForReading(files, Path.GetFullPath(path));
             return directory.Identity;
         }
-        catch (StoreRefusedException)
+        catch (StoreRefusedException exception) when (exception.Reason == StoreRefusal.NoStore)
         {
             return null;
         }
-        catch (FileSystemException)
+        catch (StoreRefusedException exception)
+        {
+            throw Unusable(exception);
+        }
+        catch (FileSystemException exception)
+        {
+            throw Unusable(exception);
+        }
+    }
+
+    private static ServerFailedException Unusable(Exception cause)
+    {
+        var text = new OperatorText([]);
+        return new(FailureTexts.OfStart(cause, text.AfterDamage, text.Of) ?? cause.Message, cause);
+    }
+
+    private static bool HasStore(ServerOptions options, IFileSystem files) =>
+        ReadIdentity(options.DataPath, files) is { } stored
+        && (stored.ClusterId == options.ClusterId || KnownMembers.Read(files, options.DataPath).Length > 0);
+
+    private static ServerOptions Read(Settings settings, IFileSystem files)
+    {
+        var path = ServerOptions.DataPathOf(settings, ServerOptions.NameOf(settings));
+        var options = ServerOptions.From(settings, hasMembers: KnownMembers.Read(files, path).Length > 0);
+        return InitialMember.Fit(options, settings["initial-cluster-token"], files);
+    }
+
+    private static ServerOptions? TryRead(Settings settings, IFileSystem files)
+    {
+        try
+        {
+            return Read(settings, files);
+        }
+        catch (SettingException)
         {
             return null;
         }

@@ -44,6 +44,7 @@ internal sealed class MemberCore
         Host = new StoreHost(settings, _declared, events, machine with { Files = files, Time = Time })
         {
             EnsureGroupAsync = DemandAsync,
+            ExplainMissing = ExplainMissing,
         };
         Services = Memory.Fit(EtcdPart.ServiceOptionsOf(options)) with
         {
@@ -136,6 +137,20 @@ internal sealed class MemberCore
             .ConfigureAwait(false);
         using var view = StoreAlarms.ViewOf(read);
         return StoreAlarms.Find(view, FeatureTable.HoldKey);
+    }
+
+    private string? ExplainMissing(GroupId group)
+    {
+        if (Host.StatusOf(EtcdGroup.Id)?.Configuration is not { } members || !Host.FindMissing().Contains(group))
+        {
+            return null;
+        }
+
+        var silent = members.Members.ToArray().Where(one => members.IsVoter(one.Replica) && !Host.CanReach(one.Store))
+            .Select(one => Text.NameOf(one.Store.Value)).ToArray();
+        return silent.Length == 0 ? null
+            : "The first use of the key-value store or the queue needs all members, but there is no connection to "
+                + $"{string.Join(", ", silent)}. Start each member, or remove it.";
     }
 
     private Task DemandAsync(GroupId group, CancellationToken cancellation) => GroupFounding.DemandAsync(

@@ -102,9 +102,7 @@ internal sealed class ServerMember : IAsyncDisposable
         store.Start();
         if (Core.Options.IsNewCluster && !wasRemoved)
         {
-            await RequireFirstStartAsync(store, cancellation).ConfigureAwait(false);
-            var members = StoreHost.VotersOn(Core.Options.Members.Select(member => member.Id));
-            await store.Groups.CreateAsync(EtcdGroup.Id, members, cancellation).ConfigureAwait(false);
+            await FoundAsync(store, cancellation).ConfigureAwait(false);
         }
     }
 
@@ -166,27 +164,19 @@ internal sealed class ServerMember : IAsyncDisposable
         }
     }
 
-    // No other founder has recorded the disk of the only one. But the members that it has added keep dialing it.
-    private async Task RequireFirstStartAsync(BuiltStore store, CancellationToken cancellation)
+    private async Task FoundAsync(BuiltStore store, CancellationToken cancellation)
     {
-        if (Core.Options.Members is not [{ PeerUrl.IsLoopback: false } self] || store.Groups.List().Count > 0
-            || StoreSettings.AddressOf(Core.Options) is null)
+        if (Core.Options.FoundsAlone && store.Groups.List().Count == 0)
         {
-            return;
+            // Members that it has added can prove at any time that it has lost its disk. If they run, their handshakes
+            // must come before the first client, whose writes would be lost.
+            await Task.Delay(_dialTime, Core.Time, cancellation).ConfigureAwait(false);
         }
 
-        await Task.Delay(_dialTime, Core.Time, cancellation).ConfigureAwait(false);
-        if (store.LastCaller is { HoldsNothing: false } caller
-            && (caller.ClusterId == Core.Options.ClusterId
-                || Core.Options.Defaults.Has(DefaultCase.FounderDialedByOtherCluster)))
+        if (store.Impostor is null)
         {
-            // The members stop dialing when this one is replaced, and a service manager would try again.
-            await Core.Host.Exclusion.RecordAsync().ConfigureAwait(false);
-            throw new ServerFailedException(
-                $"This node has no data, but member {caller.Store} of a running cluster expects a member at "
-                + $"{ClusterMember.Text(self.PeerUrl)}. If the data is lost, run `sampan member replace {self.Name}` "
-                + "on another node, and empty the data directory. To found a new cluster, stop the old one first.")
-            { IsRemoved = true };
+            var members = StoreHost.VotersOn(Core.Options.Members.Select(member => member.Id));
+            await store.Groups.CreateAsync(EtcdGroup.Id, members, cancellation).ConfigureAwait(false);
         }
     }
 

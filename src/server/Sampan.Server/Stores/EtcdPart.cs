@@ -199,7 +199,9 @@ internal sealed class EtcdPart : ServerPart, IRecordObserver, IDisposable
         var exclusion = _member.Host.Exclusion;
         if (await exclusion.MaybeRecordAsync().ConfigureAwait(false) && exclusion.Refusal is { } excluded)
         {
-            _member.Host.Events.FailRemoved(excluded);
+            var proof = _member.Host.Store.Impostor;
+            _member.Host.Events.FailRemoved(
+                proof is null ? excluded : $"This node stops because {_member.Text.Of(proof)}. {excluded}");
         }
 
         if (_member.Host.Store.FindOvertaken(EtcdGroup.Id) is { } overtaken)

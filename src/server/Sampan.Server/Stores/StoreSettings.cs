@@ -1,9 +1,11 @@
 using Microsoft.Extensions.Logging;
 using Sampan.Base;
 using Sampan.Composition;
+using Sampan.Etcd.Machine;
 using Sampan.Model;
 using Sampan.MultiRaft;
 using Sampan.Server.Endpoints;
+using Sampan.Server.Members;
 using Sampan.Server.Options;
 using Sampan.Transport;
 using Sampan.Transport.Tls;
@@ -106,6 +108,12 @@ internal static class StoreSettings
     {
         // Otherwise an upgrade could not be undone. The first change of the members adds them, and the first lease.
         RecordsAddresses = false,
+        MemberList = EtcdGroup.Id,
+        FoundsAlone = options.FoundsAlone,
+
+        // A restored cluster has another ID than its only founder computes after the loss of its disk.
+        YieldsToOtherClusters = options.FoundsAlone && options.Defaults.Has(DefaultCase.FounderDialedByOtherCluster)
+            && KnownMembers.Read(machine.Files, options.DataPath).Length == 0,
         Store = new StoreId(options.Self.Id),
         ClusterId = options.ClusterId,
         Incarnation = new Incarnation(machine.NextRandom(), machine.NextRandom()),

@@ -29,7 +29,7 @@ internal sealed class UsersPart(MemberCore member, EtcdPart etcd) : ServerPart, 
     /// <summary>Refuses a first start with wrong files. All members share the files, so a restart must work.</summary>
     public override void Listen(ClientTls? tls)
     {
-        if (Read() is { } mistake && StoredStore.IdentityIn(member.Options.DataPath, member.Files) is null)
+        if (Read() is { } mistake && StoredStore.ReadIdentity(member.Options.DataPath, member.Files) is null)
         {
             throw new ServerFailedException($"--users-dir is '{Folder}': {mistake}.");
         }

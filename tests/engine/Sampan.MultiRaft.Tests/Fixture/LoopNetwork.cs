@@ -17,6 +17,15 @@ internal sealed class LoopNetwork
     /// <summary>Creates the transport of a store.</summary>
     public LoopTransport Join(StoreId store, BootId boot)
     {
+        if (_transports.TryGetValue(store, out var ended))
+        {
+            // The connections of the previous process are closed.
+            foreach (var other in _transports.Values.Where(other => other != ended))
+            {
+                other.Handler?.PeerLost(ConnectionOf(ended));
+            }
+        }
+
         var transport = new LoopTransport(store, boot, this);
         _transports[store] = transport;
         return transport;

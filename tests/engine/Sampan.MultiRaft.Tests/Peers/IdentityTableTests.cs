@@ -163,6 +163,7 @@ public sealed class IdentityTableTests
     {
         var here = known == PeerKnowledge.Listed ? new TestStore(1, 100, 2) : new TestStore(1, 100);
         var two = new TestStore(2, incarnation: 100);
+        here.Bootstrap(new GroupId(9), Bound(here));
         here.Commit(new GroupId(9), Bound(here));
         if (known is PeerKnowledge.Recorded or PeerKnowledge.Former || claim == PeerClaim.Same)
         {
@@ -186,6 +187,11 @@ public sealed class IdentityTableTests
         }
 
         var comes = claim == PeerClaim.Same ? two : new TestStore(2, incarnation: 200);
+        if (claim == PeerClaim.KnewAnotherDisk)
+        {
+            comes.Commit(new GroupId(9), Bound(new TestStore(1, incarnation: 50), comes));
+        }
+
         var hello = comes.Table.View.Greet(here.Id);
         if (claim == PeerClaim.KnowsUs)
         {
@@ -199,6 +205,11 @@ public sealed class IdentityTableTests
             here.PersistAll();
             Assert.True(reply.IsAccepted);
             return PeerDecision.Record;
+        }
+
+        if (here.Table.View.Fenced is not null)
+        {
+            return PeerDecision.GiveUp;
         }
 
         // An incarnation that is already recorded is also accepted immediately.

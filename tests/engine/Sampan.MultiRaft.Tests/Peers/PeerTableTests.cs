@@ -107,7 +107,7 @@ public sealed class PeerTableTests
         var other = _two.Table.View.Greet(_one.Id);
         Assert.Contains("cluster", Refusal(other with { ClusterId = 2 }), StringComparison.Ordinal);
         Assert.Contains(
-            "store 2 uses version 3 of the peer protocol, store 1 versions 4 to 10: run the same release",
+            "store 2 uses version 3 of the peer protocol, store 1 versions 4 to 11: run the same release",
             Refusal(other with { Protocol = 3, ProtocolMin = 3 }),
             StringComparison.Ordinal);
         Assert.Contains(

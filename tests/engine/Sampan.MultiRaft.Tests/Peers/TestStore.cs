@@ -35,6 +35,9 @@ internal sealed class TestStore : IRecordLog
     /// <summary>Applies from the next restart on.</summary>
     public bool MayBeReadmitted { get; set; }
 
+    /// <summary>The list of members of a server. Applies from the next restart on.</summary>
+    public GroupId? MemberList { get; set; }
+
     /// <summary>Its peer table.</summary>
     public PeerTable Table { get; private set; }
 
@@ -187,6 +190,7 @@ internal sealed class TestStore : IRecordLog
             _listed)
         {
             MayBeReadmitted = MayBeReadmitted,
+            MemberList = MemberList,
         };
         foreach (var (group, initial) in _bootstrapped)
         {

@@ -34,7 +34,7 @@ internal static class HostedStores
         var joining = options with { IsNewCluster = false, Members = [at.Options.Self, .. others, options.Self] };
         await at.CallAsync<MemberAddRequest, MemberAddResponse>(
             new MemberAddRequest { PeerURLs = { ClusterMember.Text(joining.Self.PeerUrl) }, IsLearner = isLearner });
-        var fitted = await new JoiningMember(joining, new OsFileSystem(), new BootTimeProvider(), NullLogger.Instance)
+        var fitted = await new MemberStart(joining, new OsFileSystem(), new BootTimeProvider(), NullLogger.Instance)
             .FitAsync(CancellationToken.None);
         return await StartAsync(fitted, counter, time);
     }

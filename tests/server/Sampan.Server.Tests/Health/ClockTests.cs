@@ -35,7 +35,7 @@ public sealed class ClockTests : IDisposable
         Array.ForEach(clocks, clock => clock.Days = 2);
         await UntilAllAreAheadAsync(days: 2);
         Assert.Null(await keys.GetAsync("session"));
-        await HealthCalls.UntilAsync(first, "/problems", "has jumped ahead by 172");
+        await HealthCalls.UntilAsync(first, "/problems", "have jumped ahead by 172");
         Array.ForEach(clocks, clock => clock.Days = 0);
         await HealthCalls.UntilAsync(first, "/problems", "expiry_paused");
 

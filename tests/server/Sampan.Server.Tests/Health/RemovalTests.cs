@@ -1,5 +1,6 @@
 using System.Net;
 using Grpc.Core;
+using Sampan.Protocol.Etcd;
 using Sampan.Server.Tests.Fixture;
 using Sampan.Server.Tests.Queue;
 using Sampan.TestClusters;
@@ -29,18 +30,20 @@ public sealed class RemovalTests : IDisposable
         await cluster.Stores[2].Server.StopAsync();
         await first.PutAsync("has", "a leader");
         await HostedStores.RemoveAsync(first, options[2]);
-        await HealthCalls.UntilAsync(first, "/problems", "Copies are missing: region q");
+        var empty = options[2] with { DataPath = Path.Combine(_folder, "new") };
+        await using var third = await HostedStores.JoinAsync(
+            first, empty, counter: null, isLearner: true, other: second);
+        await third.Server.Published;
 
         // The rules of etcd allow this removal.
         var refusal = await Assert.ThrowsAsync<RpcException>(() => HostedStores.RemoveAsync(first, options[1]));
         Assert.Matches("unhealthy cluster: without store1, .*region 1, region q", refusal.Message);
 
-        var empty = options[2] with { DataPath = Path.Combine(_folder, "new") };
-        await using var third = await HostedStores.JoinAsync(first, empty, counter: null, other: second);
+        await HealthCalls.UntilAsync(third, "/readyz/learner_caught_up?verbose", "[+]learner_caught_up ok");
+        await first.CallAsync<MemberPromoteRequest, MemberPromoteResponse>(new() { ID = third.Options.Self.Id });
         await HealthCalls.UntilAsync(third, "/readyz?include=caught_up&verbose", "[+]caught_up ok");
         Assert.Equal(Groups, CountReplicas(third));
         await HealthCalls.UntilAsync(second, "/safe-to-stop", "store1 is safe to stop");
-        await third.Server.Published;
         Assert.DoesNotContain(third.Lines.All, line => line.Contains("connected to itself", StringComparison.Ordinal));
         await HostedStores.RemoveAsync(first, options[1]);
 

@@ -1,3 +1,4 @@
+using Microsoft.Extensions.Logging.Abstractions;
 using Sampan.Io;
 using Sampan.Server.Options;
 using Sampan.TestClusters;
@@ -24,7 +25,7 @@ public sealed class StoredStoreTests : IDisposable
 
         var settings = Gather([.. Flags(), ("initial-cluster-token", "other")], []);
         var given = ServerOptions.From(settings);
-        var options = StoredStore.Fit(given, settings, new OsFileSystem());
+        var options = await FitAsync(settings);
         Assert.NotEqual(given.ClusterId, options.ClusterId);
         Assert.Equal(Options(first).ClusterId, options.ClusterId);
         Assert.Equal(given.Self.PeerUrl, options.Self.PeerUrl);
@@ -32,10 +33,10 @@ public sealed class StoredStoreTests : IDisposable
         Assert.Equal("value", await again.GetAsync("key"));
     }
 
-    /// <summary>The other members know the store by its ID, so they must refuse it with another one.</summary>
+    /// <summary>Its cluster has never had a leader, so the settings of its first start were probably wrong.</summary>
     [Fact]
     [Trait("Level", "Slow")]
-    public async Task A_member_of_several_keeps_no_ids_at_another_address()
+    public async Task A_founder_that_has_recorded_no_members_is_refused_with_other_founders()
     {
         var first = TestStore.OptionsOf(2, _folder)[0];
         await using (await new TestStore(first).StartAsync())
@@ -44,8 +45,8 @@ public sealed class StoredStoreTests : IDisposable
 
         foreach (var settings in (Settings[])[Gather(Flags("store0"), []), Gather(Flags("store0", members: 2), [])])
         {
-            var given = ServerOptions.From(settings);
-            Assert.Same(given, StoredStore.Fit(given, settings, new OsFileSystem()));
+            var refusal = await Assert.ThrowsAsync<ServerFailedException>(() => FitAsync(settings));
+            Assert.Contains("set --initial-cluster-state to existing", refusal.Message, StringComparison.Ordinal);
         }
     }
 
@@ -57,17 +58,17 @@ public sealed class StoredStoreTests : IDisposable
         {
         }
 
-        var settings = Gather(Flags("store0", members: 2), []);
-        var given = ServerOptions.From(settings);
-        Assert.Same(given, StoredStore.Fit(given, settings, new OsFileSystem()));
+        var options = await FitAsync(Gather(Flags("store0", members: 2), []));
+        Assert.Equal([options.Self], options.Members);
     }
 
     [Fact]
-    public void An_empty_directory_changes_nothing()
+    public async Task An_empty_directory_changes_nothing()
     {
         var settings = Gather(Flags(), []);
         var given = ServerOptions.From(settings);
-        Assert.Same(given, StoredStore.Fit(given, settings, new OsFileSystem()));
+        var options = await FitAsync(settings);
+        Assert.Equal((given.ClusterId, given.Self, true), (options.ClusterId, options.Self, options.IsNewCluster));
         Assert.Empty(Directory.EnumerateFileSystemEntries(_folder));
     }
 
@@ -87,7 +88,7 @@ public sealed class StoredStoreTests : IDisposable
             flags, [("SAMPAN_DATA_DIR", $"{directory}\r"), ("SAMPAN_INITIAL_CLUSTER_TOKEN", "\"t\"")]);
         var given = ServerOptions.From(settings);
         Assert.Equal(directory, given.DataPath);
-        var options = StoredStore.Fit(given, settings, new OsFileSystem());
+        var options = await FitAsync(settings);
         Assert.Equal((former.DataPath, former.ClusterId), (options.DataPath, options.ClusterId));
 
         // A store in the directory that the current setting names takes precedence.
@@ -95,7 +96,14 @@ public sealed class StoredStoreTests : IDisposable
         {
         }
 
-        Assert.Same(given, StoredStore.Fit(given, settings, new OsFileSystem()));
+        options = await FitAsync(settings);
+        Assert.Equal((given.DataPath, given.ClusterId), (options.DataPath, options.ClusterId));
+    }
+
+    private static Task<ServerOptions> FitAsync(Settings settings)
+    {
+        var given = StoredStore.ReadOptions(settings, new OsFileSystem());
+        return new MemberStart(given, new OsFileSystem(), TimeProvider.System, NullLogger.Instance).FitAsync(default);
     }
 
     private static ServerOptions Options((string Name, string Value)[] flags) => TestStore.From(flags);

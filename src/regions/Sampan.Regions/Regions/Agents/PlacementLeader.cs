@@ -1,6 +1,5 @@
 using Sampan.Composition;
 using Sampan.GroupAccess;
-using Sampan.Health;
 using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Placement;
@@ -23,14 +22,14 @@ internal sealed class PlacementLeader(StoreHost host, PlacementOptions options, 
     private readonly CommandClient<PlacementState> _client = new(
         PlacementCommands.CreateSet(), new LocalChannel(RegionNumber.Placement, host), _interval * 5, host.Time);
 
-    // A new leader measures the silence of stores from zero.
-    private readonly Dictionary<ulong, long> _heard = [];
-    private readonly Dictionary<ulong, long> _heardForKeys = [];
     private string[] _obstacle = [];
     private Dictionary<ulong, long> _learnerSince = [];
 
     // In a large cluster: when all regions were surveyed, and where decisions are searched until the next survey.
     private (long Timestamp, RegionWindow Window)? _survey;
+
+    /// <summary>How long this store has not heard from the others.</summary>
+    public StoreSilence Silence { get; init; } = new(host);
 
     /// <summary>The message queue of this store; null if it has none.</summary>
     public IPlacedQueue? Queue { get; init; }
@@ -87,8 +86,7 @@ internal sealed class PlacementLeader(StoreHost host, PlacementOptions options, 
     private async Task<bool> DecideInAsync(RegionWindow window, IRaftGroup placement)
     {
         var state = await new PlacementPart(window.Regions).ReadAsync(placement, term.Ended).ConfigureAwait(false);
-        var overview = new ClusterOverview(
-            state, Measure(state, _heardForKeys, needsLibrary: true), host.Time.GetUtcNow(), options)
+        var overview = new ClusterOverview(state, Silence.Measure(state).Keys, host.Time.GetUtcNow(), options)
         { Joining = FindJoining(state) };
         if (state.Rescue > 0 || PlacementScheduler.FindNext(window.Complete(overview)) is not { } decision)
         {
@@ -112,11 +110,10 @@ internal sealed class PlacementLeader(StoreHost host, PlacementOptions options, 
     {
         var (time, hasKeys) = (host.Time.GetUtcNow(), RegionReplicas.HasKeys(state, host));
         var joining = FindJoining(state);
-        var overview = new ClusterOverview(state, Measure(state, _heardForKeys, hasKeys), time, options)
-        { Joining = joining };
+        var silence = Silence.Measure(state);
+        var overview = new ClusterOverview(state, silence.Keys, time, options) { Joining = joining };
         var queue = state.HasQueue
-            ? new ClusterOverview(state, Measure(state, _heard, needsLibrary: false), time, options, isQueue: true)
-            { Joining = joining }
+            ? new ClusterOverview(state, silence.Queue, time, options, isQueue: true) { Joining = joining }
             : null;
         var isRescue = state.Rescue > 0
             || state.RecoveryGeneration != placement.Status.Configuration.RecoveryGeneration;
@@ -205,25 +202,5 @@ internal sealed class PlacementLeader(StoreHost host, PlacementOptions options, 
 
         return state.Stores.Values.FirstOrDefault(
             store => !store.IsRemoved && !members.Contains(store.Report.Store))?.Report.Store;
-    }
-
-    private Dictionary<ulong, TimeSpan> Measure(PlacementState state, Dictionary<ulong, long> heard, bool needsLibrary)
-    {
-        var silence = new Dictionary<ulong, TimeSpan>();
-        foreach (var store in state.Stores.Keys)
-        {
-            // A store whose replicas are stopped is of no more use than one that does not answer.
-            var isWorking = host.CanReach(new StoreId(store)) && host.Disk.StateOf(store) < DiskState.Stopped
-                && (!needsLibrary || state.Stores[store].Report.Problem is null);
-            if (isWorking || !heard.TryGetValue(store, out var since))
-            {
-                since = host.Time.GetTimestamp();
-                heard[store] = since;
-            }
-
-            silence[store] = host.Time.GetElapsedTime(since);
-        }
-
-        return silence;
     }
 }

@@ -46,21 +46,20 @@ internal sealed class QueueRescue(
                 continue;
             }
 
-            var replicas = await Task.WhenAll(stores.Select(store => FindAsync(store, region))).ConfigureAwait(false);
-            var best = replicas.Where(replica => QueuePlacement.HasState(replica.Members))
-                .OrderByDescending(replica => replica.Index).FirstOrDefault();
-            if (best.Members is null && stores.Contains(new StoreId(known?.Creator ?? 0)))
+            var best = await new Survivors(host, groups, _cluster).FindAsync(RegionNumber.ToGroup(region), term.Ended)
+                .ConfigureAwait(false);
+            if (best is null && stores.Contains(new StoreId(known?.Creator ?? 0)))
             {
                 continue;
             }
 
-            if (best.Members is null || await RegionMajority.IsLostAsync(
-                host, RegionNumber.ToGroup(region), best.Members, _cluster, term.Ended).ConfigureAwait(false))
+            if (best is not { IsLost: false })
             {
-                var (store, reason) = best.Members is null
-                    ? (host.Self, await NameLossAsync(region, queue).ConfigureAwait(false))
-                    : (best.Store, "that member has its newest copy; the last messages may be missing");
-                await KeepFilesAsync(stores.Except([best.Store]), region, state).ConfigureAwait(false);
+                var store = best?.Store ?? host.Self;
+                var reason = best is null
+                    ? await NameLossAsync(region, queue).ConfigureAwait(false)
+                    : "that member has its newest copy; the last messages may be missing";
+                await KeepFilesAsync(stores.Where(other => other != best?.Store), region, state).ConfigureAwait(false);
                 await client.ProposeAsync(new RescueQueueRegion(region, store.Value, reason), term.Token, term.Ended)
                     .ConfigureAwait(false);
                 continued.Add(region);
@@ -87,21 +86,6 @@ internal sealed class QueueRescue(
             is { Length: > 0 } partitions
             ? new DataLoss(partitions).ToReason()
             : "no member has a copy of it, and no topic has a partition in it";
-
-    private async Task<(StoreId Store, Configuration? Members, ulong Index)> FindAsync(StoreId store, ulong region)
-    {
-        try
-        {
-            var (members, read) = await groups
-                .ReadReplicaAsync(store, RegionNumber.ToGroup(region), query: default, term.Ended)
-                .ConfigureAwait(false);
-            return (store, members, read.Applied.Index);
-        }
-        catch (RaftException exception) when (exception.Code == RaftErrorCode.UnknownGroup)
-        {
-            return default;
-        }
-    }
 
     // A replica without a state, or with an older one, can still have the only intact copy of some messages.
     private async Task KeepFilesAsync(IEnumerable<StoreId> stores, ulong region, PlacementState state)

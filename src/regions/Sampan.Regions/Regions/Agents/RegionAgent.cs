@@ -55,11 +55,15 @@ internal sealed class RegionAgent
         _machines = regions.Machines;
         _queue = queue is null ? null : new QueuePlacement(host, regions, queue);
         _reporter = reporter;
+        Silence = new StoreSilence(host);
         _copier = new PlacementCopier(regions.Goals);
         _mover = new RegionMover(group => new RegionClient(new LocalChannel(group, host), requestTimeout, host.Time));
         _placement = new CommandClient<PlacementState>(
             PlacementCommands.CreateSet(), new LocalChannel(RegionNumber.Placement, host), requestTimeout, host.Time);
     }
+
+    /// <summary>How long this store has not heard from the others.</summary>
+    public StoreSilence Silence { get; }
 
     /// <summary>The time until the next check, if no goal changes before.</summary>
     public TimeSpan Interval { get; private set; } = _idleInterval;
@@ -110,7 +114,7 @@ internal sealed class RegionAgent
         var isRegular = !isPartial && _reporter.MaybeMeasure();
         await ReportAsync(state, led, isRegular, stopping).ConfigureAwait(false);
         var isCreating = await CreateAndDeleteAsync(state, generation, led, stopping).ConfigureAwait(false);
-        BeginWork(movable.Where(region => state.Regions.GetValueOrDefault(region)?.Goal is not null), state);
+        BeginWork(movable.Where(region => HasWork(state, region)), state);
         if (!isPartial && _queue is not null)
         {
             await _queue.ContinueAsync(placement, stopping).ConfigureAwait(false);
@@ -154,12 +158,23 @@ internal sealed class RegionAgent
         }
     }
 
+    // A member on a removed store leaves without a goal, because earlier releases refuse a goal with too few voters.
+    private static bool HasWork(PlacementState state, ulong region) => state.Regions.GetValueOrDefault(region) switch
+    {
+        { Goal: not null } => true,
+        { Report: { } report } => report.Voters.Concat(report.Learners)
+            .Any(store => state.Stores.GetValueOrDefault(store)?.IsRemoved == true),
+        _ => false,
+    };
+
     private OpenMove? FindOpenMove(ulong region) => _machines.Find(RegionNumber.ToGroup(region))?.Report.Move;
 
     private async Task<PlacementState> SurveyAsync(IRaftGroup placement, CancellationToken stopping)
     {
         var state = await _copier.ReadAsync(placement, stopping).ConfigureAwait(false);
-        (_replicas.State, _surveyedAt) = (state, _host.Time.GetTimestamp());
+        _replicas.State = state;
+        _surveyedAt = _host.Time.GetTimestamp();
+        Silence.Measure(state);
         return state;
     }
 
@@ -284,7 +299,7 @@ internal sealed class RegionAgent
 
         var goal = state.Regions.GetValueOrDefault(region)?.Goal;
         var step = goal is null
-            ? new RegionStep { Kind = present.HasOpenMove ? StepKind.FinishMove : StepKind.Wait }
+            ? GoalSteps.FindWithoutGoal(state, present)
             : GoalSteps.FindNext(state, present, goal, goal.Target == 0 ? null : _reporter.Find(goal.Target));
         switch (step.Kind)
         {

@@ -204,15 +204,7 @@ internal sealed class RegionRescue(
         {
             var known = _state.Regions.GetValueOrDefault(region);
             _version = Math.Max(_version, known?.Report?.Version ?? 0);
-            var replicas = await Task.WhenAll(stores.Select(store => ReadReplicaAsync(store, region)))
-                .ConfigureAwait(false);
-            var (best, members, _) = replicas.Where(replica => replica.Claim is not null)
-                .OrderByDescending(replica => replica.Index).FirstOrDefault();
-            best = best is null ? null : best with
-            {
-                IsLost = await RegionMajority.IsLostAsync(host, best.Region, members, _cluster, term.Ended)
-                    .ConfigureAwait(false),
-            };
+            var best = await FindClaimAsync(RegionNumber.ToGroup(region)).ConfigureAwait(false);
 
             // A recovered member without the first region creates it again, with all keys and no values.
             var isAnew = best?.Report is { Version: 1, Revision: 0, Range: not null } && known?.Report?.Version > 1;
@@ -223,21 +215,18 @@ internal sealed class RegionRescue(
         }
     }
 
-    private async Task<(RangeClaim? Claim, Configuration Members, ulong Index)> ReadReplicaAsync(
-        StoreId store, ulong region)
+    private async Task<RangeClaim?> FindClaimAsync(GroupId region)
     {
-        try
+        if (await new Survivors(host, groups, _cluster).FindAsync(region, term.Ended).ConfigureAwait(false)
+            is not var (store, isLost))
         {
-            var group = RegionNumber.ToGroup(region);
-            var (members, read) = await groups.ReadReplicaAsync(store, group, RegionFormat.Describe(), term.Ended)
-                .ConfigureAwait(false);
-            var report = RegionResult.TryDecode(read.Answer)?.Region ?? throw Unreadable(store);
-            return (new RangeClaim(group, report, store, IsLost: false), members, read.Applied.Index);
+            return null;
         }
-        catch (RaftException exception) when (exception.Code == RaftErrorCode.UnknownGroup)
-        {
-            return default;
-        }
+
+        var (_, read) = await groups.ReadReplicaAsync(store, region, RegionFormat.Describe(), term.Ended)
+            .ConfigureAwait(false);
+        var report = RegionResult.TryDecode(read.Answer)?.Region ?? throw Unreadable(store);
+        return new RangeClaim(region, report, store, isLost);
     }
 
     private async Task<RegionResult> ReadAsync(RangeClaim claim, byte[] query)
