@@ -15,7 +15,10 @@ public static class ListenSocket
     /// A socket that is bound, but does not listen yet. Throws <see cref="SocketException"/> if the address cannot be
     /// used.
     /// </summary>
-    public static Socket Bind(IPEndPoint endpoint, SocketType type = SocketType.Stream)
+    public static Socket Bind(IPEndPoint endpoint) => Bind(endpoint, SocketType.Stream);
+
+    /// <inheritdoc cref="Bind(IPEndPoint)"/>
+    public static Socket Bind(IPEndPoint endpoint, SocketType type)
     {
         if (!IsWildcard(endpoint.Address))
         {

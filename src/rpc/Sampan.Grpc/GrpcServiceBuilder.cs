@@ -28,6 +28,12 @@ public sealed class GrpcServiceBuilder
         _callers = callers;
     }
 
+    /// <summary>Creates a builder for methods that anyone may call.</summary>
+    public GrpcServiceBuilder(ServiceDescriptor descriptor)
+        : this(descriptor, Anyone)
+    {
+    }
+
     /// <summary>Accepts every caller.</summary>
     public static CallerCheck Anyone { get; } = _ => default;
 

@@ -1,4 +1,5 @@
 using System.ComponentModel;
+using System.Net;
 using System.Net.Sockets;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
@@ -24,14 +25,21 @@ public sealed class WebServers(ILoggerFactory logs) : IAsyncDisposable
         int connectionsMax,
         Action<IApplicationBuilder> configure,
         CancellationToken cancellation) => StartAsync(
-        host => host.UseSockets(sockets => sockets.CreateBoundListenSocket = _ => socket).ConfigureKestrel(kestrel =>
-        {
-            kestrel.AddServerHeader = false;
-            kestrel.Limits.MaxConcurrentConnections = connectionsMax;
-            kestrel.Listen(socket.LocalEndPoint ?? throw new ArgumentException("It is not bound.", nameof(socket)));
-        }),
+        host => Listen(
+            host.UseSockets(sockets => sockets.CreateBoundListenSocket = _ => socket),
+            socket.LocalEndPoint ?? throw new ArgumentException("It is not bound.", nameof(socket)),
+            connectionsMax),
         configure,
         cancellation);
+
+    /// <summary>Starts a server at an address.</summary>
+    /// <exception cref="IOException">The address cannot be used.</exception>
+    public Task StartAsync(
+        IPEndPoint endpoint,
+        int connectionsMax,
+        Action<IApplicationBuilder> configure,
+        CancellationToken cancellation) =>
+        StartAsync(host => Listen(host, endpoint, connectionsMax), configure, cancellation);
 
     /// <summary>Starts a server whose address and limits the caller configures.</summary>
     /// <exception cref="IOException">The address cannot be used.</exception>
@@ -56,6 +64,14 @@ public sealed class WebServers(ILoggerFactory logs) : IAsyncDisposable
             await web.DisposeAsync().ConfigureAwait(false);
         }
     }
+
+    private static void Listen(IWebHostBuilder host, EndPoint endpoint, int connectionsMax) =>
+        host.ConfigureKestrel(kestrel =>
+        {
+            kestrel.AddServerHeader = false;
+            kestrel.Limits.MaxConcurrentConnections = connectionsMax;
+            kestrel.Listen(endpoint);
+        });
 
     /// <summary>The program handles signals itself.</summary>
     private sealed class SignalsOfProgram : IHostLifetime

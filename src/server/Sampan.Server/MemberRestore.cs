@@ -80,6 +80,13 @@ public sealed class MemberRestore
     public static void ForgetMembers(IFileSystem files, string dataPath, ulong member) => KnownMembers.MaybeWrite(
         files, dataPath, Array.FindAll(KnownMembers.Read(files, dataPath), one => one.Id == member));
 
+    /// <summary>Deletes the list of members in a data directory.</summary>
+    public static void ForgetMembers(IFileSystem files, string dataPath)
+    {
+        files.DeleteFile(KnownMembers.PathIn(dataPath));
+        files.SyncDirectory(dataPath);
+    }
+
     /// <summary>Returns etcd's state after a recovery, with a raised revision and paused sagas.</summary>
     public static ISnapshotWriter Recover(RestoredState state, DateTimeOffset now)
     {

@@ -44,7 +44,7 @@ public sealed class MemberStart(ServerOptions given, IFileSystem files, TimeProv
         return facts.Decide(given.Defaults) switch
         {
             StartPath.AsGiven => given,
-            StartPath.Join => await new JoiningMember(given, time, logger, AskAsync).JoinAsync(cancellation)
+            StartPath.Join => await new ClusterJoin(given, time, logger, AskAsync).JoinAsync(cancellation)
                 .ConfigureAwait(false),
             StartPath.Resume => given with
             {

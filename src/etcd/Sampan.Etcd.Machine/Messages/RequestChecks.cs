@@ -51,6 +51,10 @@ public static class RequestChecks
     public static EtcdError Check(DeleteRangeRequest delete) =>
         delete.Key.IsEmpty ? EtcdError.EmptyKey : EtcdError.None;
 
+    /// <summary>Parses a transaction and checks it like <see cref="Check(TxnRequest, int)"/>.</summary>
+    public static EtcdError CheckTxn(ReadOnlySpan<byte> message, int operationsMax, out TxnRequest txn) =>
+        RequestParsers.TryParse(RequestParsers.Txn, message, out txn) ? Check(txn, operationsMax) : EtcdError.Malformed;
+
     /// <summary>Returns how many nested messages a valid transaction can have: two for each operation.</summary>
     public static long ElementsMaxOf(int operationsMax) => 2 * TotalMaxOf(operationsMax);
 

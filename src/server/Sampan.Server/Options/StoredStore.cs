@@ -15,16 +15,12 @@ public static class StoredStore
     /// Returns the options for <see cref="MemberStart"/>. Throws <see cref="SettingException"/> for a wrong setting,
     /// and <see cref="ServerFailedException"/> for an unusable directory. Writes nothing.
     /// </summary>
-    public static ServerOptions ReadOptions(Settings settings, IFileSystem files)
-    {
-        // An earlier release may have created the store with the blanks or quotes of a variable in its path or token.
-        if (settings.AsWritten is { } written && TryRead(written, files) is { } former && HasStore(former, files))
-        {
-            return TryRead(settings, files) is { } present && HasStore(present, files) ? present : former;
-        }
+    public static ServerOptions ReadOptions(Settings settings, IFileSystem files) =>
+        FindAsWritten(settings, files) ?? Read(settings, files);
 
-        return Read(settings, files);
-    }
+    /// <summary>Like <see cref="ReadOptions"/>, for options that have been read from the settings.</summary>
+    public static ServerOptions Fit(ServerOptions options, Settings settings, IFileSystem files) =>
+        FindAsWritten(settings, files) ?? options;
 
     /// <summary>
     /// Returns null if the directory contains no store. Throws <see cref="ServerFailedException"/> if the directory
@@ -55,6 +51,22 @@ public static class StoredStore
     {
         var text = new OperatorText([]);
         return new(FailureTexts.OfStart(cause, text.AfterDamage, text.Of) ?? cause.Message, cause);
+    }
+
+    // An earlier release may have created the store with the blanks or quotes of a variable in its path or token.
+    private static ServerOptions? FindAsWritten(Settings settings, IFileSystem files)
+    {
+        if (settings.AsWritten is not { } written || TryRead(written, files) is not { } former)
+        {
+            return null;
+        }
+
+        if (!HasStore(former, files))
+        {
+            return null;
+        }
+
+        return TryRead(settings, files) is { } present && HasStore(present, files) ? present : former;
     }
 
     private static bool HasStore(ServerOptions options, IFileSystem files) =>

@@ -16,7 +16,7 @@ namespace Sampan.Server.Members;
 /// <param name="time">The clock.</param>
 /// <param name="logger">The log.</param>
 /// <param name="askAsync">Asks a simulated member; null for sockets.</param>
-internal sealed class JoiningMember(
+internal sealed class ClusterJoin(
     ServerOptions options, TimeProvider time, ILogger logger, Func<ClusterMember, Task<Handshake?>>? askAsync)
 {
     private string Address => AddressOf(options.Self);
