@@ -17,6 +17,9 @@ internal readonly record struct RegionDeadlines(
     /// <inheritdoc cref="State.RegionState.SharesKeys"/>
     public bool SharesKeys { get; init; }
 
+    /// <inheritdoc cref="State.RegionState.SharesNumbers"/>
+    public bool SharesNumbers { get; init; }
+
     /// <summary>How many writes and steps this replica has told its callers to repeat, because of intents.</summary>
     public long Conflicts { get; init; }
 }

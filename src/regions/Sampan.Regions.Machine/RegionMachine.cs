@@ -88,6 +88,7 @@ internal sealed class RegionMachine : IStateMachine
         {
             HasPresenceSteps = _state.HasPresenceSteps,
             SharesKeys = _state.SharesKeys,
+            SharesNumbers = _state.SharesNumbers,
             Conflicts = _answeredConflicts,
         };
 
@@ -209,7 +210,7 @@ internal sealed class RegionMachine : IStateMachine
             RegionCommandKind.FinishMove => _moves.Finish(_state, body).Encode(),
             RegionCommandKind.Repair => _moves.Repair(_state, body).Encode(),
             RegionCommandKind.RaiseRevision => RevisionRaise.Apply(_state, body).Encode(),
-            RegionCommandKind.ShareKeys => ShareKeys().Encode(),
+            RegionCommandKind.ShareKeys or RegionCommandKind.ShareNumbers => Share(kind).Encode(),
             RegionCommandKind.ReserveForRead => _reservations.Apply(_state, body).Encode(),
             _ => throw new InvalidDataException(
                 $"the entry at {command.Position} needs a later version of Sampan: update this store"),
@@ -233,9 +234,10 @@ internal sealed class RegionMachine : IStateMachine
         return isWanted ? result.Encode() : [];
     }
 
-    private RegionResult ShareKeys()
+    private RegionResult Share(RegionCommandKind kind)
     {
         _state.SharesKeys = true;
+        _state.SharesNumbers |= kind == RegionCommandKind.ShareNumbers;
         return new RegionResult { Status = RegionStatus.Done };
     }
 

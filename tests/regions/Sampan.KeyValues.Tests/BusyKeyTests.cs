@@ -54,20 +54,60 @@ public sealed class BusyKeyTests
     }
 
     [Fact]
-    public async Task Everything_but_a_plain_addition_waits()
+    public async Task Only_an_operation_that_needs_more_than_a_number_waits()
     {
         await Three.Store.PutAsync("y", "1", TimeSpan.FromHours(1));
         Begin(Add("y", 1));
         Begin(Add("z", 1));
         KeyWrite[][] writes =
         [
-            [Add("z", 1).ReturnPrevious()], [Add("z", 1).IfPresent()], [Add("z", 1).IfAbsent()], [Check("z")],
-            [Add("z", 1).ExpireAfter(TimeSpan.FromHours(1))], [Add("z", 1), Add("z", 1)], [Put("z", "5")],
+            [Add("z", 1).ReturnPrevious()], [Add("z", 1).IfPresent()], [Add("z", 1).IfAbsent()],
+            [Check("z").IfRevision(1)], [Add("z", 1).ExpireAfter(TimeSpan.FromHours(1))], [Put("z", "5")],
             [Add("y", 1)],
         ];
 
         Assert.All(writes, write => Assert.False(Three.NewStore().WriteAsync(write).AsTask().IsCompleted));
         Assert.True(Three.NewStore().WriteAsync(Add("z", 1)).AsTask().IsCompletedSuccessfully);
+    }
+
+    [Fact]
+    public async Task Checks_and_several_operations_on_one_key_share_it()
+    {
+        await Three.Store.PutAsync("z", "100");
+        var first = Begin(Add("z", -60), Add("z", 50).IfAtLeast(30));
+        var check = Begin(Check("z").IfAtLeast(85));
+
+        var second = Three.NewStore().WriteAsync(Put("b", "1"), Add("z", -5), Check("z").IfAtLeast(0)).AsTask();
+        Assert.True(second.IsCompletedSuccessfully);
+        Assert.False(Three.NewStore().WriteAsync(Add("z", -1)).AsTask().IsCompleted);
+
+        first.SetResult();
+        check.SetResult();
+        Assert.Equal("a0=1 a1=1 b=1 z=85", await Three.ListAsync());
+    }
+
+    [Theory]
+    [InlineData("sold out")]
+    [InlineData("deleted")]
+    [InlineData("taken")]
+    public async Task Refusals_share_their_key_with_each_other_and_with_reads(string kind)
+    {
+        await Three.Store.PutAsync("z", "0");
+        var order = kind switch
+        {
+            "sold out" => Add("z", -1).IfAtLeast(1),
+            "deleted" => Add("y", -1).IfPresent(),
+            _ => Put("z", "mine").IfAbsent(),
+        };
+        Three.Delay(TransactionStepKind.Probe);
+        Assert.False(Three.NewStore().WriteAsync(Put("a", "1"), order).AsTask().IsCompleted);
+
+        var second = Three.NewStore().WriteAsync(Put("b", "1"), order).AsTask();
+
+        Assert.True(second.IsCompletedSuccessfully);
+        Assert.Equal(1, (await second).FailedCondition);
+        Assert.True(ReadAsync(ReadConsistency.Linearizable).IsCompletedSuccessfully);
+        Assert.False(Three.NewStore().WriteAsync(Add(order.Operation.Key.ToArray(), 1)).AsTask().IsCompleted);
     }
 
     [Fact]
@@ -218,10 +258,11 @@ public sealed class BusyKeyTests
     }
 
     // Returns what lets the write commit.
-    private TaskCompletionSource Begin(KeyWrite addition)
+    private TaskCompletionSource Begin(params KeyWrite[] operations)
     {
         var deciding = Three.Delay(TransactionStepKind.Decide);
-        _ = Three.NewStore().WriteAsync(Put($"a{_homes++}", "1"), addition).AsTask();
+        var home = Enumerable.Repeat(Put($"a{_homes++}", "1"), operations.Length);
+        _ = Three.NewStore().WriteAsync([.. home, .. operations]).AsTask();
         return deciding;
     }
 

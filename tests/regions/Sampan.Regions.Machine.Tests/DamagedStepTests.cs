@@ -20,6 +20,7 @@ public sealed class DamagedStepTests
             for (var number = 1UL; number <= 30; number++)
             {
                 _ = prng.Chance(1, 20) ? region.Apply(RegionFormat.ShareKeys()) : null;
+                _ = prng.Chance(1, 40) ? region.Apply(RegionFormat.ShareNumbers()) : null;
                 var step = Draw(prng).Encode().ToArray();
                 step[prng.NextBelow(step.Length)] ^= prng.Chance(1, 2) ? (byte)0 : (byte)prng.NextBelow(256);
                 var length = prng.Chance(1, 20) ? prng.NextBelow(step.Length) : step.Length;

@@ -44,6 +44,9 @@ internal sealed record Feature(string Name, string Purpose)
     /// <summary>The lives of partitions in the catalog, and the commands for offsets without a jump.</summary>
     public static readonly Feature PartitionLives = new("partition-lives", "offsets that continue without a jump");
 
+    /// <summary>The one intent of a write for a numeric key, with which refusals and checks share it too.</summary>
+    public static readonly Feature SharedNumbers = new("shared-numbers", "refusals and checks that share a key");
+
     /// <summary>Enums as names in the states and commands of an application. Members of a cluster have none.</summary>
     public static readonly Feature EnumNames = new("enum-names", "enums as names");
 
@@ -58,5 +61,6 @@ internal sealed record Feature(string Name, string Purpose)
     [
         KeyExpiry, ProducerExpiry, ClockOffsets, RuleInheritance, TopicSettings, TopicCompaction,
         ConsumerProtocol, KafkaListeners, Transactions, IfPresent, SharedKeys, OffsetJumps, PartitionLives,
+        SharedNumbers,
     ];
 }

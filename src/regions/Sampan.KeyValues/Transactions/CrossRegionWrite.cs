@@ -63,7 +63,9 @@ internal sealed class CrossRegionWrite(
                 var last = await AttemptAsync(home, others).ConfigureAwait(false);
                 if (last.Result.Status is not (RegionStatus.Yield or RegionStatus.Queued or RegionStatus.Aborted))
                 {
-                    widens = busy is { } key && Array.TrueForAll(_writes, write => CanShare(write, key));
+                    // A write that fails changes no key, so others like it can run at the same time.
+                    widens = busy is { } key
+                        && (last.HasFailed || Array.TrueForAll(_writes, write => CanShare(write, key)));
                     return Combine(last, others);
                 }
 
@@ -88,7 +90,7 @@ internal sealed class CrossRegionWrite(
 
     // The home takes no intent.
     private bool CanShare(WriteOperation write, Bytes key) => new Bytes(write.Key) != key
-        || new Bytes(_writes[_home].Key) == key || write.Kind == OperationKind.Check || Addition.Of(write) is not null;
+        || new Bytes(_writes[_home].Key) == key || write.Kind == OperationKind.Check || write.IsNumeric;
 
     private async ValueTask<WritePermits.Permit> BeginPermitAsync(Bytes? key)
     {

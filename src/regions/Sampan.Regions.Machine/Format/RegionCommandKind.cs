@@ -52,4 +52,7 @@ internal enum RegionCommandKind : byte
 
     /// <summary>Reserves keys for a read, or ends that reservation.</summary>
     ReserveForRead = 16,
+
+    /// <summary>Sets <see cref="State.RegionState.SharesNumbers"/>.</summary>
+    ShareNumbers = 17,
 }

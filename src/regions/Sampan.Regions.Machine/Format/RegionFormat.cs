@@ -30,7 +30,7 @@ namespace Sampan.Regions.Machine.Format;
 /// Backup       step (1), ID of the backup (8)
 /// Steps, PresenceSteps  number of steps (4), each as a TransactionStep
 /// IngestRows   as Ingest; after the chunk: the fence (8), the number of rows (4), each row (length, bytes)
-/// ShareKeys    none
+/// ShareKeys, ShareNumbers  none
 /// ReserveForRead  ID of the read (8), its keys (range), whether it has ended (1)
 /// </code>
 /// <para>
@@ -115,6 +115,9 @@ internal static class RegionFormat
     /// <summary>Encodes the command from which additions can share a key.</summary>
     public static byte[] ShareKeys() => Command(RegionCommandKind.ShareKeys, new ByteWriter());
 
+    /// <summary>Encodes the command from which all numeric operations can share a key.</summary>
+    public static byte[] ShareNumbers() => Command(RegionCommandKind.ShareNumbers, new ByteWriter());
+
     /// <summary>Encodes a command.</summary>
     public static byte[] Command(RegionCommandKind kind, ByteWriter body) =>
         RequestFormat.EncodeCommand([Version, (byte)kind], body.Written);
@@ -162,7 +165,7 @@ internal static class RegionFormat
         RequestFormat.IsOpen(command)
         || (RequestFormat.TryReadCommand(command, out _)
             && KindOf(RequestFormat.NamedPartOf(command)) is >= (byte)RegionCommandKind.Write
-                and <= (byte)RegionCommandKind.ReserveForRead);
+                and <= (byte)RegionCommandKind.ShareNumbers);
 
     /// <summary>Whether a command belongs to the second set, which stores of earlier releases cannot apply.</summary>
     public static bool NeedsUpgrade(ReadOnlyMemory<byte> command) =>

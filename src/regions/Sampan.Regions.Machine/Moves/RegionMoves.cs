@@ -125,7 +125,8 @@ internal sealed class RegionMoves
 
         foreach (var row in entry.Unfinished?.Rows ?? [])
         {
-            state.SharesKeys |= row.Kind == RowKind.Add;
+            state.SharesKeys |= row.Need.Number is not null;
+            state.SharesNumbers |= row.Need is { Kind: RowKind.Check, Number: not null };
             _rows.Add(state, row);
         }
 

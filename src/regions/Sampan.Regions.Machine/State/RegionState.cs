@@ -13,7 +13,8 @@ internal sealed class RegionState
 {
     // In format 1, sessions included no results. Its records are valid in the later ones. A state has the lowest
     // format with the fields that it needs, so that stores of earlier releases can read it.
-    private const byte PlainFormat = 2, TimedFormat = 3, StepsFormat = 4, PresenceFormat = 5, Format = 6;
+    private const byte PlainFormat = 2, TimedFormat = 3, StepsFormat = 4, PresenceFormat = 5, SharingFormat = 6;
+    private const byte Format = 7;
 
     /// <summary>The state of a new region, which has all keys or none.</summary>
     public RegionState(bool hasAllKeys) => Range = hasAllKeys ? KeyRange.All : null;
@@ -69,15 +70,34 @@ internal sealed class RegionState
     /// </summary>
     public bool SharesKeys { get; set; }
 
+    /// <summary>
+    /// Whether each write has one intent for a numeric key, whatever its operations. A command of its own begins this
+    /// too. Invariant: the region then <see cref="SharesKeys"/>.
+    /// </summary>
+    public bool SharesNumbers { get; set; }
+
     /// <summary>Describes the region to its callers.</summary>
     public RegionReport Report => new(Range, Version, Revision, LastTarget, Move);
+
+    private RegionTraits Traits
+    {
+        get => (HasPresenceSteps ? RegionTraits.PresenceSteps : RegionTraits.None)
+            | (SharesKeys ? RegionTraits.SharedKeys : RegionTraits.None)
+            | (SharesNumbers ? RegionTraits.SharedNumbers : RegionTraits.None);
+        set
+        {
+            HasPresenceSteps = value.HasFlag(RegionTraits.PresenceSteps);
+            SharesKeys = value.HasFlag(RegionTraits.SharedKeys);
+            SharesNumbers = value.HasFlag(RegionTraits.SharedNumbers);
+        }
+    }
 
     /// <summary>
     /// Encodes it: format (1), applied index (8), number of sessions (4), next checked session (8), and the
     /// <see cref="RegionReport"/>. Format 3 adds time (8), next expiry (8), the hold's backup (8), its end (8), whether
     /// it is intact (1), and whether the region is restored (1). Format 4 adds the last row (8) and the fence (8).
     /// Format 5 has the same fields, and stands for <see cref="HasPresenceSteps"/>. Format 6 adds that flag (1), and
-    /// stands for <see cref="SharesKeys"/>.
+    /// stands for <see cref="SharesKeys"/>. In format 7, that byte has the <see cref="RegionTraits"/>.
     /// </summary>
     public byte[] Encode() => EncodeAt(AppliedIndex);
 
@@ -87,7 +107,8 @@ internal sealed class RegionState
         var writer = new ByteWriter();
         var format = NextExpiryTicks == 0 && Hold == default && !IsRestored ? PlainFormat : TimedFormat;
         format = HasPresenceSteps ? PresenceFormat : LastRow == 0 && FenceTicks == 0 ? format : StepsFormat;
-        format = SharesKeys ? Format : format;
+        format = SharesKeys ? SharingFormat : format;
+        format = Traits > (RegionTraits.PresenceSteps | RegionTraits.SharedKeys) ? Format : format;
         writer.Byte(format);
         writer.UInt64(appliedIndex);
         writer.Int32(Sessions);
@@ -105,9 +126,9 @@ internal sealed class RegionState
             writer.UInt64(LastRow, (ulong)FenceTicks);
         }
 
-        if (SharesKeys)
+        if (format >= SharingFormat)
         {
-            writer.Byte(HasPresenceSteps ? (byte)1 : (byte)0);
+            writer.Byte((byte)(format == Format ? Traits : Traits & RegionTraits.PresenceSteps));
         }
 
         return writer.ToArray();
@@ -129,7 +150,6 @@ internal sealed class RegionState
             AppliedIndex = reader.UInt64(),
             Sessions = reader.Int32(),
             NextChecked = reader.UInt64(),
-            SharesKeys = format == Format,
         };
         var report = RegionReport.ReadFrom(ref reader);
         if (format >= TimedFormat)
@@ -144,7 +164,13 @@ internal sealed class RegionState
             (state.LastRow, state.FenceTicks) = (reader.UInt64(), (long)reader.UInt64());
         }
 
-        state.HasPresenceSteps = state.SharesKeys ? reader.Byte() != 0 : format == PresenceFormat;
+        state.Traits = format switch
+        {
+            PresenceFormat => RegionTraits.PresenceSteps,
+            SharingFormat => (RegionTraits)reader.Byte() | RegionTraits.SharedKeys,
+            Format => (RegionTraits)reader.Byte(),
+            _ => RegionTraits.None,
+        };
         if (!reader.IsComplete)
         {
             throw new InvalidDataException("the state of the region is damaged");

@@ -109,15 +109,18 @@ internal sealed class KeyConflicts(TransactionTable table, KeyReservations reser
         RegionState state, ReadOnlySpan<WriteOperation> operations, int position, long startTicks)
     {
         var (key, status) = (operations[position].Key, RegionStatus.Done);
-        if (table.FindIntent(key)?.Kind == RowKind.Add && additions.IsIndependent(state, operations, position))
+        if (table.FindIntent(key) is null)
         {
             return status;
         }
 
+        var need = additions.FindNeed(state, operations, position);
+        var isDependent = need.Number is { } own && !additions.IsIndependent(key, own);
         foreach (var row in table.On(key))
         {
-            if (row.IsChange || row.DelaysExpiry(state.TimeTicks)
-                || (row.Kind == RowKind.Check && operations[position].Kind != OperationKind.Check))
+            var isOrdered = isDependent && (need.Kind == RowKind.Add || row.IsChange);
+            if (row.Kind != RowKind.Reservation
+                && (isOrdered || !need.CanAccompany(row.Need) || row.DelaysExpiry(state.TimeTicks)))
             {
                 if (row.StartTicks <= startTicks)
                 {
@@ -139,7 +142,7 @@ internal sealed class KeyConflicts(TransactionTable table, KeyReservations reser
             ref readonly var operation = ref operations[i];
             var id = IdOf(state, operation, startTicks);
             var mayShare = state.SharesKeys && reservations.Find(operation.Key, id) is null
-                && (Addition.Of(operation) is not null
+                && (operation is { Kind: OperationKind.Add, IsNumeric: true }
                     || (operation.Kind == OperationKind.Check && !table.On(operation.Key).IsEmpty));
             if (!mayShare || JudgeIntents(state, operations, i, startTicks) != RegionStatus.Done)
             {

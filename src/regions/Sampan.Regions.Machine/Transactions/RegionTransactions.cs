@@ -96,8 +96,9 @@ internal sealed class RegionTransactions(
         foreach (var (position, change) in changes.Index())
         {
             var hasFailed = result.Status != RegionStatus.Done;
-            var addition = additions.Plan(state, step.Operations, position, hasFailed && position == result.Failed);
-            var kind = addition is not null ? RowKind.Add : hasFailed ? RowKind.Check : change.Kind;
+            var need = additions.Plan(state, step.Operations, position, hasFailed ? result.Failed : null)
+                ?? new KeyNeed(hasFailed ? RowKind.Check : change.Kind);
+            var kind = need.Kind;
             var earlier = table.Find(change.Key, step.Id);
             if (earlier is not null && kind == RowKind.Check)
             {
@@ -109,13 +110,13 @@ internal sealed class RegionTransactions(
                 table.Remove(earlier);
             }
 
-            AssertNoConflict(change.Key, kind);
+            AssertNoConflict(change.Key, need);
             table.Add(state, new TransactionRow(kind, step.Id, change.Key)
             {
                 Home = step.Home,
                 StartTicks = step.StartTicks,
                 DeadlineTicks = deadline,
-                Value = kind == RowKind.Put ? change.Next.Value : addition?.Encode(),
+                Value = kind == RowKind.Put ? change.Next.Value : need.Number?.Encode(),
                 ExpiresTicks = kind == RowKind.Put ? change.Next.ExpiresTicks : 0,
                 PreviousExpiresTicks = earlier?.PreviousExpiresTicks ?? change.PreviousExpiresTicks,
             });
@@ -132,9 +133,8 @@ internal sealed class RegionTransactions(
         };
     }
 
-    // A key has either one intent that replaces its value, or any number that all check it or all add to it.
-    private void AssertNoConflict(ReadOnlyMemory<byte> key, RowKind kind) => Invariant.Holds(
-        table.FindIntent(key) is not { } other || (other.Kind == kind && kind is RowKind.Check or RowKind.Add));
+    private void AssertNoConflict(ReadOnlyMemory<byte> key, in KeyNeed need) =>
+        Invariant.Holds(table.FindIntent(key) is not { } other || need.CanAccompany(other.Need));
 
     private RegionResult? FindAbort(RegionState state, TransactionStep step)
     {
@@ -149,13 +149,12 @@ internal sealed class RegionTransactions(
     {
         Invariant.Holds(table.FindRecord(step.Id) is null);
         Invariant.Holds(step.DeadlineTicks > Math.Max(state.TimeTicks, state.FenceTicks));
-        foreach (var operation in step.Operations)
+        for (var i = 0; i < step.Operations.Length; i++)
         {
-            AssertNoConflict(
-                operation.Key,
-                operation.Kind == OperationKind.Check ? RowKind.Check
-                : Addition.Of(operation) is null ? RowKind.Put
-                : RowKind.Add);
+            if (table.FindIntent(step.Operations[i].Key) is not null)
+            {
+                AssertNoConflict(step.Operations[i].Key, additions.FindNeed(state, step.Operations, i));
+            }
         }
 
         var revision = Math.Max(state.Revision, step.Revision) + 1;
@@ -178,7 +177,7 @@ internal sealed class RegionTransactions(
                 table.Remove(intent);
                 if (intent.IsChange && step.Revision > 0)
                 {
-                    AssertNoConflict(intent.Key, intent.Kind);
+                    AssertNoConflict(intent.Key, intent.Need);
                     Apply(state, intent, step.Revision);
                 }
             }

@@ -9,7 +9,7 @@ internal enum RowKind : byte
     /// <summary>An intent: the key is deleted if the write commits.</summary>
     Delete = 2,
 
-    /// <summary>An intent: the write depends on the key. Several writes can have this intent for one key.</summary>
+    /// <summary>An intent: the write depends on the key, or on the bounds of its number. Writes can share it.</summary>
     Check = 3,
 
     /// <summary>A request waits for the key, or for a range, so younger writes get no intent for it.</summary>

@@ -5,14 +5,14 @@ using Sampan.Regions.Machine.Writes;
 namespace Sampan.Regions.Machine.Transactions;
 
 /// <summary>
-/// Lets the additions of several unfinished writes share a key, because their order does not matter. This is the escrow
-/// method (O'Neil, 1986).
+/// Lets several unfinished writes share a numeric key, because the order of additions does not matter. This is the
+/// escrow method (O'Neil, 1986). Each write has one intent for the key: its <see cref="KeyNeed"/>.
 /// </summary>
 /// <remarks>
 /// Each intent may have committed, at any time since it was stored. Writes stay serializable for these reasons:
 /// <list type="number">
-/// <item>An addition is admitted only if its bound holds whichever intents commit, or fails whichever commit.</item>
-/// <item>It must also leave the bound of each intent intact, and cause no overflow.</item>
+/// <item>A write is admitted only if the number stays within its bounds whichever intents commit.</item>
+/// <item>It must also leave the bounds of each intent intact, and cause no overflow.</item>
 /// <item>A write that has failed keeps its failure true until its intents are dropped.</item>
 /// <item>All other operations wait until the key has no intent.</item>
 /// <item>So does a read, once an addition has overtaken an intent. See <see cref="BlockedReads"/>.</item>
@@ -21,35 +21,23 @@ namespace Sampan.Regions.Machine.Transactions;
 /// </remarks>
 internal sealed class SharedAdditions(RegionKeys keys, PendingChanges pending, TransactionTable table)
 {
-    /// <summary>Returns an operation of a write as an addition; null if it cannot share its key.</summary>
-    public static Addition? Find(RegionState state, ReadOnlySpan<WriteOperation> operations, int position)
-    {
-        var addition = state.SharesKeys ? Addition.Of(operations[position]) : null;
-        for (var i = 0; addition is not null && i < operations.Length; i++)
-        {
-            var isSame = i != position && operations[i].Key.Span.SequenceEqual(operations[position].Key.Span);
-            addition = isSame ? null : addition;
-        }
-
-        return addition;
-    }
-
-    /// <summary>Whether an operation has the same outcome whichever additions to its key commit.</summary>
-    public bool IsIndependent(RegionState state, ReadOnlySpan<WriteOperation> operations, int position)
+    /// <summary>Returns what a write needs from the key of one of its operations.</summary>
+    public KeyNeed FindNeed(RegionState state, ReadOnlySpan<WriteOperation> operations, int position)
     {
         var key = operations[position].Key;
-        var stored = Read(key);
-        if (Find(state, operations, position) is not { } own
-            || (stored.Revision == 0 && operations[position].NeedsPresence))
-        {
-            return false;
-        }
+        return state.SharesNumbers
+            ? KeyNeed.Of(operations, key.Span, Read(key), state.TimeTicks)
+            : EarlierNeeds.Of(state, operations, position, Read(key));
+    }
 
-        // The key has a number from low to high. The additions of the intents need one from floor to ceiling.
-        Int128 low = NumberIn(stored), high = low, floor = long.MinValue, ceiling = long.MaxValue;
+    /// <summary>Whether a write and the intents of a key keep their bounds, whichever of them commit.</summary>
+    public bool IsIndependent(ReadOnlyMemory<byte> key, in Addition own)
+    {
+        // The key has a number from low to high. The intents need one from floor to ceiling.
+        Int128 low = NumberIn(Read(key)), high = low, floor = long.MinValue, ceiling = long.MaxValue;
         foreach (var row in table.On(key))
         {
-            if (row is { Kind: RowKind.Add, Addition: var other })
+            if (row.Need.Number is { } other)
             {
                 var (down, up) = (Math.Min(other.Amount, 0), Math.Max(other.Amount, 0));
                 (low, high) = (low + down, high + up);
@@ -60,31 +48,41 @@ internal sealed class SharedAdditions(RegionKeys keys, PendingChanges pending, T
 
         var holds = low >= own.Least && high <= own.Most;
         var fits = low + Math.Min(own.Amount, 0) >= floor && high + Math.Max(own.Amount, 0) <= ceiling;
-        return high < own.Least || low > own.Most || (holds && fits);
+        return holds && fits;
     }
 
-    /// <summary>
-    /// Returns the intent for an operation that was admitted, and had this outcome; null if it needs another kind.
-    /// </summary>
-    public Addition? Plan(RegionState state, ReadOnlySpan<WriteOperation> operations, int position, bool hasFailed)
+    /// <summary>Returns the numeric intent for the key of an admitted operation; null if it needs another.</summary>
+    /// <param name="state">The region.</param>
+    /// <param name="operations">The operations of the step.</param>
+    /// <param name="position">The operation.</param>
+    /// <param name="failed">The operation that has failed; null if none has.</param>
+    public KeyNeed? Plan(RegionState state, ReadOnlySpan<WriteOperation> operations, int position, int? failed)
     {
         var key = operations[position].Key;
-        if (Find(state, operations, position) is not { } own || Read(key) is not { ExpiresTicks: 0 } stored)
+        if (!operations[position].IsNumeric)
         {
             return null;
         }
 
-        return !hasFailed ? own
-            : !HasIntent(key) ? null
-            : NumberIn(stored) < own.Least ? new(0, Most: own.Least - 1)
-            : NumberIn(stored) > own.Most ? new(0, Least: own.Most + 1)
-            : new Addition(0);
+        if (!state.SharesNumbers)
+        {
+            var hasFailed = position == failed;
+            return hasFailed && table.FindIntent(key) is null
+                ? null
+                : EarlierNeeds.Plan(state, operations, position, Read(key), hasFailed);
+        }
+
+        var need = failed is { } last
+            ? FindNeed(state, operations[..(last + 1)], position).WithoutChange
+            : FindNeed(state, operations, position);
+        return need.Number is null ? null : need;
     }
 
     /// <summary>Adds the amount of an intent whose write has committed, and which was removed from the table.</summary>
     public void Apply(RegionState state, TransactionRow intent, ulong revision)
     {
-        var (stored, addition) = (Read(intent.Key), intent.Addition);
+        var stored = Read(intent.Key);
+        var addition = intent.Need.Number.GetValueOrDefault();
         var number = NumberIn(stored);
         Invariant.Holds(stored.ExpiresTicks == 0 && number >= addition.Least && number <= addition.Most);
 
@@ -102,8 +100,6 @@ internal sealed class SharedAdditions(RegionKeys keys, PendingChanges pending, T
         Invariant.Holds(number is not null);
         return number.GetValueOrDefault();
     }
-
-    private bool HasIntent(ReadOnlyMemory<byte> key) => table.FindIntent(key) is not null;
 
     private StoredValue Read(ReadOnlyMemory<byte> key) =>
         pending.TryRead(keys.Key(key.Span), out var bytes) ? StoredValue.Decode(bytes) : default;

@@ -32,7 +32,7 @@ internal sealed class TransactionRow(RowKind kind, UInt128 id, ReadOnlyMemory<by
     /// <summary>The home of an intent's write.</summary>
     public ReadOnlyMemory<byte> Home { get; init; }
 
-    /// <summary>The value that an intent sets.</summary>
+    /// <summary>The value that an intent sets, or its <see cref="Addition"/>.</summary>
     public ReadOnlyMemory<byte> Value { get; init; }
 
     /// <summary>When that value expires; 0 for never. In a reservation, its duration or 0.</summary>
@@ -50,8 +50,8 @@ internal sealed class TransactionRow(RowKind kind, UInt128 id, ReadOnlyMemory<by
     /// <summary>The encoded row, if it comes from <see cref="TryDecode"/>.</summary>
     public ReadOnlyMemory<byte> Encoded { get; private init; }
 
-    /// <summary>The <see cref="Value"/> of an intent to add, if it comes from <see cref="TryDecode"/>.</summary>
-    public Addition Addition { get; private set; }
+    /// <summary>What an intent needs from its key, if it comes from <see cref="TryDecode"/>.</summary>
+    public KeyNeed Need { get; private set; }
 
     /// <summary>Whether another addition may have changed the key since this intent was stored. Not stored.</summary>
     public bool IsOvertaken { get; set; }
@@ -112,7 +112,8 @@ internal sealed class TransactionRow(RowKind kind, UInt128 id, ReadOnlyMemory<by
             Keys = reader.List(),
             Encoded = bytes,
         };
-        row.Addition = row.Kind == RowKind.Add ? Addition.Decode(row.Value) : default;
+        var hasNumber = row.Kind is RowKind.Add or RowKind.Check && !row.Value.IsEmpty;
+        row.Need = new(row.Kind, hasNumber ? Addition.Decode(row.Value) : null);
         return reader.IsComplete && row.Kind is >= RowKind.Put and <= RowKind.Add ? row : null;
     }
 }

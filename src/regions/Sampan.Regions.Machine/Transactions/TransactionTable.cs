@@ -69,7 +69,7 @@ internal sealed class TransactionTable(RegionKeys keys, PendingChanges pending)
     public ReadOnlySpan<TransactionRow> On(ReadOnlyMemory<byte> key) =>
         CollectionsMarshal.AsSpan(_byKey.GetValueOrDefault(key));
 
-    /// <summary>Returns the oldest intent of a key. All others have the same kind.</summary>
+    /// <summary>Returns the oldest intent of a key.</summary>
     public TransactionRow? FindIntent(ReadOnlyMemory<byte> key) =>
         On(key) is var rows && CountReservations(rows) is var count && count < rows.Length ? rows[count] : null;
 

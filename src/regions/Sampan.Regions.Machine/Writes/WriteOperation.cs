@@ -50,6 +50,18 @@ internal readonly record struct WriteOperation
     public bool NeedsPrevious => ReturnsPrevious || KeepsExpiry || Condition != ConditionKind.None
         || Kind is OperationKind.Append or OperationKind.Add or OperationKind.Check;
 
+    /// <summary>Whether it is an addition or a check that needs no more from its key than a number.</summary>
+    public bool IsNumeric => Kind is OperationKind.Add or OperationKind.Check && !ReturnsPrevious
+        && LifeMilliseconds == 0 && Condition is ConditionKind.None or >= ConditionKind.AtLeast;
+
+    /// <summary>The lowest number for which the condition holds.</summary>
+    public long Least =>
+        Condition is ConditionKind.AtLeast or ConditionKind.PresentAtLeast ? unchecked((long)Revision) : long.MinValue;
+
+    /// <summary>The highest one.</summary>
+    public long Most =>
+        Condition is ConditionKind.AtMost or ConditionKind.PresentAtMost ? unchecked((long)Revision) : long.MaxValue;
+
     /// <summary>The number of an addition.</summary>
     public long Number => BinaryPrimitives.ReadInt64LittleEndian(Operand.Span);
 

@@ -55,6 +55,7 @@ internal sealed class RegionStore : IDisposable
         Transactions = new TransactionUpgrade(Replicas, Machines, Feature.Transactions, region => region.LastRow > 0);
         Presence = new TransactionUpgrade(Replicas, Machines, Feature.IfPresent, region => region.HasPresenceSteps);
         Sharing = new TransactionUpgrade(Replicas, Machines, Feature.SharedKeys, region => region.SharesKeys);
+        Numbers = new TransactionUpgrade(Replicas, Machines, Feature.SharedNumbers, region => region.SharesNumbers);
         Upgrade = new RegionUpgrade(Replicas);
     }
 
@@ -96,6 +97,9 @@ internal sealed class RegionStore : IDisposable
 
     /// <summary>Knows whether all stores let additions share a key.</summary>
     public TransactionUpgrade Sharing { get; }
+
+    /// <summary>Knows whether all stores let all numeric operations share a key.</summary>
+    public TransactionUpgrade Numbers { get; }
 
     /// <summary>Completes the writes of callers that have crashed; null before the store runs.</summary>
     public AbandonedWrites? Abandoned { get; private set; }

@@ -44,6 +44,11 @@ internal sealed class BusyCaller(KeyValueStore store, BusyKeys keys, TimeProvide
         var chosen = BusyKeys.All.OrderBy(_ => prng.Next()).Take(prng.NextBetween(1, 6)).ToArray();
         var writes = Array.ConvertAll(chosen, Draw);
         string[] read = [.. chosen.Where((_, i) => writes[i].Operation.ReturnsPrevious)];
+        if (prng.Chance(1, 3))
+        {
+            writes = [.. writes, .. chosen.Select(Draw).Where(write => !write.Operation.ReturnsPrevious)];
+        }
+
         var check = keys.BeginRead("a write", read);
         if (await store.WriteAsync(writes).ConfigureAwait(false) is { Succeeded: true } result)
         {
@@ -63,6 +68,7 @@ internal sealed class BusyCaller(KeyValueStore store, BusyKeys keys, TimeProvide
             3 => KeyWrite.Check(key).IfAtLeast(amount).ReturnPrevious(),
             < 7 => addition.IfPresent(),
             < 12 => addition,
+            < 14 => KeyWrite.Check(key).IfAtMost(amount),
             < 18 => addition.IfAtLeast(prng.NextBetween(-Bound, Bound / 2)),
             _ => amount < 0 ? addition.IfAtLeast(-Bound - amount) : addition.IfAtMost(Bound - amount),
         };

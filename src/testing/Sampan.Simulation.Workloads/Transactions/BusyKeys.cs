@@ -13,8 +13,8 @@ internal sealed class BusyKeys
 {
     private readonly Dictionary<UInt128, List<WriteOperation>> _prepared = [];
 
-    // These conditions must stay false while their writes have intents.
-    private readonly List<(UInt128 Id, WriteOperation Operation)> _failed = [];
+    // While these writes have intents, their last operation must stay the first one that fails.
+    private readonly List<(UInt128 Id, WriteOperation[] Operations)> _failed = [];
 
     // The values of all keys after each write.
     private readonly List<StoredValue[]> _states = [new StoredValue[All.Count]];
@@ -27,9 +27,10 @@ internal sealed class BusyKeys
     {
         if (result.Status == RegionStatus.ConditionFailed)
         {
-            Require(step.Operations[result.Failed], holds: false);
+            var operations = step.Operations[..(result.Failed + 1)];
+            RequireFailure(operations);
             var hasIntent = step.Kind == TransactionStepKind.Prepare;
-            _failed.AddRange(hasIntent ? [(step.Id, step.Operations[result.Failed])] : []);
+            _failed.AddRange(hasIntent ? [(step.Id, operations)] : []);
         }
         else if (step.Kind == TransactionStepKind.Resolve)
         {
@@ -49,20 +50,9 @@ internal sealed class BusyKeys
     /// <summary>A write has taken effect.</summary>
     public void Commit(IEnumerable<WriteOperation> operations, ulong revision)
     {
-        var next = _states[^1].ToArray();
-        foreach (var operation in operations)
-        {
-            Require(operation, holds: true);
-            if (PositionOf(operation.Key) is >= 0 and var key && operation.Kind != OperationKind.Check)
-            {
-                var value = OperationEffects.ValueAfter(operation, next[key]).GetValueOrDefault();
-                var highest = Math.Max(revision, next[key].Revision);
-                next[key] = operation.Kind == OperationKind.Delete ? default : new(highest, value);
-            }
-        }
-
+        var next = Run(operations, revision);
         _states.AddRange(next.SequenceEqual(_states[^1]) ? [] : [next]);
-        _failed.ForEach(one => Require(one.Operation, holds: false));
+        _failed.ForEach(one => RequireFailure(one.Operations));
     }
 
     /// <summary>Begins a read of some keys at one point in time, and returns the check of what it has found.</summary>
@@ -87,14 +77,34 @@ internal sealed class BusyKeys
 
     private static int PositionOf(ReadOnlyMemory<byte> key) => All.ToList().IndexOf($"{new Bytes(key)}");
 
-    private void Require(in WriteOperation operation, bool holds)
+    private StoredValue[] Run(IEnumerable<WriteOperation> operations, ulong revision)
+    {
+        var next = _states[^1].ToArray();
+        foreach (var operation in operations)
+        {
+            Require(next, operation, holds: true);
+            if (PositionOf(operation.Key) is >= 0 and var key && operation.Kind != OperationKind.Check)
+            {
+                var value = OperationEffects.ValueAfter(operation, next[key]).GetValueOrDefault();
+                var highest = Math.Max(revision, next[key].Revision);
+                next[key] = operation.Kind == OperationKind.Delete ? default : new(highest, value);
+            }
+        }
+
+        return next;
+    }
+
+    private void RequireFailure(WriteOperation[] operations) =>
+        Require(Run(operations[..^1], revision: 1), operations[^1], holds: false);
+
+    private static void Require(StoredValue[] state, in WriteOperation operation, bool holds)
     {
         if (PositionOf(operation.Key) is >= 0 and var key
-            && OperationEffects.Judge(operation, _states[^1][key]) == RegionStatus.Done != holds)
+            && OperationEffects.Judge(operation, state[key]) == RegionStatus.Done != holds)
         {
             throw new SimulationFailedException(
                 $"the condition {operation.Condition} {unchecked((long)operation.Revision)} on {All[key]} has "
-                + $"{(holds ? "held" : "failed")} at {new Bytes(_states[^1][key].Value)} (I-105)");
+                + $"{(holds ? "held" : "failed")} at {new Bytes(state[key].Value)} (I-105)");
         }
     }
 }

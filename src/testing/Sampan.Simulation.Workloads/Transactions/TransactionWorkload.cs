@@ -160,10 +160,12 @@ internal sealed class TransactionWorkload(
 
             member.Process.Clock.WallOffset = store.WallSkew;
             member.Job.Check(ListLed(store));
-            foreach (var (region, _) in ListLed(store).Where(one => !one.Item2.SharesKeys))
+            foreach (var (region, rows) in ListLed(store).Where(one => !one.Item2.SharesNumbers))
             {
+                var isEarlier = !rows.SharesKeys && _checksPerSharing > 1;
+                var command = isEarlier ? RegionFormat.ShareKeys() : RegionFormat.ShareNumbers();
                 _ = prng.Chance(1, _checksPerSharing)
-                    ? member.Regions.Open(region).ProposeAsync(RegionFormat.ShareKeys(), term: null, default).AsTask()
+                    ? member.Regions.Open(region).ProposeAsync(command, term: null, default).AsTask()
                     : null;
             }
         }

@@ -148,12 +148,12 @@ internal sealed class TestRegions(IRegionStorage? storage = null) : IRegionDirec
         ? null
         : new RaftException(RaftErrorCode.UnknownCommand, RequestOutcome.NotApplied, "upgrade member 3");
 
-    /// <summary>Lets additions share keys, as the members do after the first conflict.</summary>
+    /// <summary>Lets numeric operations share keys, as the members do after the first conflict.</summary>
     public void ShareKeys()
     {
         foreach (var region in _regions.Values)
         {
-            region.Apply(RegionFormat.ShareKeys());
+            region.Apply(RegionFormat.ShareNumbers());
         }
     }
 

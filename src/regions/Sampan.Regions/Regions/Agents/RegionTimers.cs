@@ -4,6 +4,7 @@ using Sampan.Health;
 using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Placement;
+using Sampan.Regions.Machine;
 using Sampan.Regions.Machine.Backups;
 using Sampan.Regions.Machine.Format;
 using Sampan.Regions.Machine.State;
@@ -46,19 +47,14 @@ internal sealed class RegionTimers(StoreHost host, RegionStore store, TimeSpan r
         if (host.StatusOf(RegionNumber.Placement)?.Configuration is { } members)
         {
             // The first write across regions can come while a member is down.
-            Feature[] features = [Feature.Transactions, Feature.IfPresent, Feature.SharedKeys];
+            Feature[] features = [Feature.Transactions, Feature.IfPresent, Feature.SharedKeys, Feature.SharedNumbers];
             host.Jobs.Begin("ask for features", key: 0, ended => host.Features.PrepareAsync(members, ended, features));
         }
 
         var now = host.Time.GetUtcNow().UtcTicks;
         foreach (var (group, region) in store.Machines.All)
         {
-            // The format prevents a rollback, so a cluster begins to use it only when it has had a conflict.
-            if (region.Deadlines is { SharesKeys: false, LastRow: > 0, Conflicts: var conflicts }
-                && (conflicts > 0 || (Leads(group) && store.Sharing.IsInUse)))
-            {
-                host.Jobs.Begin("let additions share keys", group.Value, stopping => TryShareAsync(group, stopping));
-            }
+            Share(group, region.Deadlines);
 
             // Only this replica knows of its view, so a follower proposes the command too.
             var (expiry, view, hold, _, _) = region.Deadlines;
@@ -83,13 +79,33 @@ internal sealed class RegionTimers(StoreHost host, RegionStore store, TimeSpan r
         }
     }
 
-    private async Task TryShareAsync(GroupId group, CancellationToken stopping)
+    // A format prevents a rollback, so a cluster begins to use it only when it has had a conflict.
+    private void Share(GroupId group, RegionDeadlines region)
+    {
+        if (!region.SharesNumbers && IsWanted(store.Numbers))
+        {
+            Begin("let numeric operations share keys", store.Numbers, RegionFormat.ShareNumbers());
+        }
+
+        if (!region.SharesKeys && IsWanted(store.Sharing))
+        {
+            Begin("let additions share keys", store.Sharing, RegionFormat.ShareKeys());
+        }
+
+        bool IsWanted(TransactionUpgrade upgrade) =>
+            region.LastRow > 0 && (region.Conflicts > 0 || (Leads(group) && upgrade.IsInUse));
+
+        void Begin(string name, TransactionUpgrade upgrade, byte[] command) =>
+            host.Jobs.Begin(name, group.Value, stopping => TryShareAsync(group, upgrade, command, stopping));
+    }
+
+    private async Task TryShareAsync(
+        GroupId group, TransactionUpgrade upgrade, byte[] command, CancellationToken stopping)
     {
         try
         {
-            await store.Sharing.EnsureAsync(host).ConfigureAwait(false);
-            await new LocalChannel(group, host).ProposeAsync(RegionFormat.ShareKeys(), term: null, stopping)
-                .ConfigureAwait(false);
+            await upgrade.EnsureAsync(host).ConfigureAwait(false);
+            await new LocalChannel(group, host).ProposeAsync(command, term: null, stopping).ConfigureAwait(false);
         }
         catch (RaftException)
         {

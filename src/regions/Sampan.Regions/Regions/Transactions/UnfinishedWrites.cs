@@ -57,7 +57,7 @@ internal sealed class UnfinishedWrites
             var value = intent.Kind == RowKind.Add
                 ? OperationEffects.TextOf(
                     OperationEffects.NumberIn(new(before.Revision, before.Value)).GetValueOrDefault()
-                    + intent.Addition.Amount)
+                    + intent.Need.Number.GetValueOrDefault().Amount)
                 : intent.Value;
             if (intent.Kind != RowKind.Delete)
             {
