@@ -12,6 +12,7 @@ internal static class RegionsCommand
         ("many", ManyRegions.MeasureAsync),
         ("transfers", Transfers.MeasureAsync),
         ("busy", BusyAccounts.MeasureAsync),
+        ("ranges", RangeLoads.MeasureAsync),
         ("placement", LargePlacement.MeasureAsync),
         ("kahuna", EmbeddedStores.MeasureAsync),
         ("large", LargeStore.MeasureAsync),

@@ -256,7 +256,7 @@ public sealed class Group<TState>
             {
                 try
                 {
-                    if (consistency == ReadConsistency.Linearizable && !_client.Stream.IsSettled)
+                    if (consistency != ReadConsistency.Local && !_client.Stream.IsSettled)
                     {
                         await _client.Stream.SettleAsync(attempts.Token).ConfigureAwait(false);
                     }

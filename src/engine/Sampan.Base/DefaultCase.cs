@@ -143,7 +143,7 @@ internal enum DefaultCase
     /// <summary>A store refuses the command of a client if it has data in a property that the store lacks.</summary>
     UnknownCommandProperty,
 
-    /// <summary>A scan or a count through the store throws inside a transaction.</summary>
+    /// <summary>A scan or a count through the store throws if its transaction cannot protect it.</summary>
     ScanInTransaction,
 
     /// <summary>A read through the store sees the writes of its transaction.</summary>

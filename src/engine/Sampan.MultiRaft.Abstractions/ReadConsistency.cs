@@ -13,4 +13,10 @@ public enum ReadConsistency : byte
     /// <see cref="RaftErrorCode.Unavailable"/> (I-70).
     /// </summary>
     Local = 1,
+
+    /// <summary>
+    /// Like <see cref="Linearizable"/>, but all pages of a scan of the key-value store, or all keys of one get, show
+    /// the same point in time. For any other read, the two are equal.
+    /// </summary>
+    Snapshot = 2,
 }

@@ -1,15 +1,15 @@
 using Sampan.Base;
 using Sampan.MultiRaft.Abstractions;
-using Sampan.Regions.Machine.State;
+using Sampan.Ranges;
 using Sampan.Regions.Machine.Writes;
 
 namespace Sampan;
 
 /// <summary>
 /// One run of the function of <c>KeyValueStore.TransactAsync</c>. It collects the function's writes, which take effect
-/// together after the function has returned, and only if no key that it has read has changed. Any thread can use it.
+/// together after the function has returned, and only if nothing that it has read has changed. Any thread can use it.
 /// </summary>
-public sealed class KeyTransaction
+public sealed partial class KeyTransaction
 {
     private readonly KeyValueStore _store;
 
@@ -17,10 +17,12 @@ public sealed class KeyTransaction
     private readonly Lock _gate = new();
     private readonly OrderedDictionary<Bytes, KeyValue?> _reads = [];
     private readonly OrderedDictionary<Bytes, List<(WriteOperation Write, int Order)>> _writes = [];
+    private readonly List<ScannedRange> _scans = [];
 
     // The transaction whose function has begun this one, and so depends on its reads.
     private KeyTransaction? _outer;
     private int _written;
+    private int _scannedKeys;
     private int _reading;
     private bool _hasEnded;
 
@@ -56,25 +58,13 @@ public sealed class KeyTransaction
             {
                 return WithWrites(key, known);
             }
-
-            _reading++;
         }
 
-        try
+        var found = await ReadAsync(() => JoinAsync(key, Cancellation)).ConfigureAwait(false);
+        lock (_gate)
         {
-            var found = await JoinAsync(key, Cancellation).ConfigureAwait(false);
-            lock (_gate)
-            {
-                RequireOpen();
-                return WithWrites(key, found);
-            }
-        }
-        finally
-        {
-            lock (_gate)
-            {
-                _reading--;
-            }
+            RequireOpen();
+            return WithWrites(key, found);
         }
     }
 
@@ -181,6 +171,28 @@ public sealed class KeyTransaction
 
     private static bool IsUnconditional(WriteOperation write) => write.Condition == ConditionKind.None;
 
+    // Counts a read while it runs, so that a function that does not await it cannot commit.
+    private async ValueTask<TResult> ReadAsync<TResult>(Func<ValueTask<TResult>> read)
+    {
+        lock (_gate)
+        {
+            RequireOpen();
+            _reading++;
+        }
+
+        try
+        {
+            return await read().ConfigureAwait(false);
+        }
+        finally
+        {
+            lock (_gate)
+            {
+                _reading--;
+            }
+        }
+    }
+
     // Reads the committed value of a key, and protects that read.
     private async ValueTask<KeyValue?> JoinAsync(Bytes key, CancellationToken cancellation)
     {
@@ -235,9 +247,7 @@ public sealed class KeyTransaction
         var own = _writes.GetValueOrDefault(key) ?? [];
         foreach (var (write, _) in own.Where(one => one.Write.Kind != OperationKind.Check))
         {
-            var stored = found is null ? default : new StoredValue(Revision: 1, found.Value.Memory);
-            var value = OperationEffects.ValueAfter(write, stored) ?? throw Limits.RefuseNumber(key);
-            found = write.Kind == OperationKind.Delete ? null : new KeyValue(key, value, Revision: 0);
+            found = OwnChanges.ValueAfter(write, found?.Value) is { } value ? new(key, value, Revision: 0) : null;
         }
 
         return found;

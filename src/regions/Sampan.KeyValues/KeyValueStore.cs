@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Runtime.CompilerServices;
 using Sampan.MultiRaft.Abstractions;
+using Sampan.Ranges;
 using Sampan.Regions.Machine.Format;
 using Sampan.Regions.Machine.Moves;
 using Sampan.Regions.Machine.State;
@@ -25,9 +26,6 @@ namespace Sampan;
 /// </remarks>
 public sealed class KeyValueStore
 {
-    // Many callers end a scan after a few keys.
-    private const int FirstPageKeys = 100;
-
     private readonly RegionRouter _router;
     private readonly LockQueues _locks;
     private readonly Sequences _sequences;
@@ -106,7 +104,8 @@ public sealed class KeyValueStore
 
     /// <summary>
     /// Returns several keys with their values, in the order of the call; null for each that is absent. They are read at
-    /// the same time, but not at one point in time.
+    /// the same time, but at one point in time only with <see cref="ReadConsistency.Snapshot"/>, which has the limits
+    /// of one write.
     /// </summary>
     /// <inheritdoc cref="GetAsync(Bytes, ReadConsistency, CancellationToken)"/>
     public async Task<IReadOnlyList<KeyValue?>> GetAsync(
@@ -114,6 +113,12 @@ public sealed class KeyValueStore
         ReadConsistency consistency = ReadConsistency.Linearizable,
         CancellationToken cancellation = default)
     {
+        if (consistency == ReadConsistency.Snapshot && keys.Count > 1 && Running.Value is not { IsRunning: true })
+        {
+            KeyWrite[] checks = [.. keys.Select(key => KeyWrite.Check(key).ReturnPrevious())];
+            return (await WriteAsync(checks, cancellation).ConfigureAwait(false)).Previous;
+        }
+
         var found = new List<KeyValue?>(keys.Count);
         foreach (var part in keys.Chunk(RegionLimits.KeysMax))
         {
@@ -129,18 +134,20 @@ public sealed class KeyValueStore
     public IAsyncEnumerable<KeyValue> ScanAsync(
         Bytes prefix,
         ReadConsistency consistency = ReadConsistency.Linearizable,
-        CancellationToken cancellation = default) => ScanAsync(prefix, EndOf(prefix), consistency, cancellation);
+        CancellationToken cancellation = default) =>
+        ScanAsync(prefix, KeyScan.EndOf(prefix), consistency, cancellation);
 
     /// <summary>Returns the keys from one (inclusive) to another one (exclusive), in their order.</summary>
     /// <remarks>
     /// They are read in pages of up to 1,000 keys or 1 MiB; the first has up to 100 keys. Each page shows the store at
     /// one point in time, the next one at a later one. A page may omit a write across regions that took effect while
-    /// the page was being read, although it includes a later write. A transaction cannot protect a scan, so in its
-    /// function, a scan that is not local causes a warning, or an exception with the defaults of release 0.3.
+    /// the page was being read, although it includes a later write. In the function of a transaction, a scan that is
+    /// not local is protected like <see cref="KeyTransaction.ScanAsync(Bytes, Bytes)"/>.
     /// </remarks>
     /// <param name="from">The first key; empty for the first one of the store.</param>
     /// <param name="to">The key after the last one; empty for all that follow.</param>
     /// <param name="consistency">
+    /// With <see cref="ReadConsistency.Snapshot"/>, all pages show one point in time.
     /// <see cref="ReadConsistency.Local"/> needs no other store, but can return old values.
     /// </param>
     /// <param name="cancellation">Ends the enumeration.</param>
@@ -156,7 +163,8 @@ public sealed class KeyValueStore
     public IAsyncEnumerable<KeyValue> ScanBackAsync(
         Bytes prefix,
         ReadConsistency consistency = ReadConsistency.Linearizable,
-        CancellationToken cancellation = default) => ScanBackAsync(prefix, EndOf(prefix), consistency, cancellation);
+        CancellationToken cancellation = default) =>
+        ScanBackAsync(prefix, KeyScan.EndOf(prefix), consistency, cancellation);
 
     /// <summary>
     /// Returns the same keys as <see cref="ScanAsync(Bytes, Bytes, ReadConsistency, CancellationToken)"/>, the last one
@@ -175,7 +183,8 @@ public sealed class KeyValueStore
     public IAsyncEnumerable<Bytes> ScanKeysAsync(
         Bytes prefix,
         ReadConsistency consistency = ReadConsistency.Linearizable,
-        CancellationToken cancellation = default) => ScanKeysAsync(prefix, EndOf(prefix), consistency, cancellation);
+        CancellationToken cancellation = default) =>
+        ScanKeysAsync(prefix, KeyScan.EndOf(prefix), consistency, cancellation);
 
     /// <summary>Returns the keys from one (inclusive) to another one (exclusive). No value is transferred.</summary>
     /// <inheritdoc cref="ScanAsync(Bytes, Bytes, ReadConsistency, CancellationToken)"/>
@@ -191,10 +200,14 @@ public sealed class KeyValueStore
     public ValueTask<long> CountAsync(
         Bytes prefix,
         ReadConsistency consistency = ReadConsistency.Linearizable,
-        CancellationToken cancellation = default) => CountAsync(prefix, EndOf(prefix), consistency, cancellation);
+        CancellationToken cancellation = default) =>
+        CountAsync(prefix, KeyScan.EndOf(prefix), consistency, cancellation);
 
     /// <summary>Counts the keys from one (inclusive) to another one (exclusive; empty for all that follow).</summary>
-    /// <remarks>The stores read all of these keys, in parts. So the count is not from one point in time.</remarks>
+    /// <remarks>
+    /// The stores read all of these keys, in parts. So the count is from one point in time only in a transaction, or
+    /// with <see cref="ReadConsistency.Snapshot"/>.
+    /// </remarks>
     public ValueTask<long> CountAsync(
         Bytes from,
         Bytes to,
@@ -211,7 +224,7 @@ public sealed class KeyValueStore
         Base.KeyRange range, int keysMax, bool isBack, ReadConsistency consistency, CancellationToken cancellation)
     {
         var kind = isBack ? RegionQueryKind.ScanBack : RegionQueryKind.Scan;
-        var page = await ReadAsync(range, keysMax, kind, consistency, cancellation).ConfigureAwait(false);
+        var page = await ReadPageAsync(new(range, kind), keysMax, consistency, cancellation).ConfigureAwait(false);
         return (page.Found.Select(PairOf), page.Next);
     }
 
@@ -254,6 +267,13 @@ public sealed class KeyValueStore
     }
 
     /// <summary>
+    /// Deletes the keys that begin with these bytes, and returns their number. It deletes up to 1,000 keys at a time,
+    /// so after a failure some are deleted. The prefix must not be empty.
+    /// </summary>
+    public ValueTask<long> DeletePrefixAsync(Bytes prefix, CancellationToken cancellation = default) =>
+        DeleteRangeAsync(Limits.CheckDeletedPrefix(prefix), KeyScan.EndOf(prefix), cancellation);
+
+    /// <summary>
     /// Deletes the keys from one (inclusive) to another one (exclusive), and returns their number. It deletes up to
     /// 1,000 keys at a time, so after a failure some are deleted. An empty end means all keys that follow.
     /// </summary>
@@ -271,8 +291,8 @@ public sealed class KeyValueStore
             // A page belongs to one region, and so do its keys, unless they move meanwhile. It has fewer keys than a
             // write can delete, so a write reaches its limit only if other callers have added keys.
             var left = to.IsEmpty ? Base.KeyRange.From(start) : Base.KeyRange.Between(start, to.Memory);
-            var page = await ReadAsync(
-                left, RegionLimits.KeysMax - 1, RegionQueryKind.Scan, ReadConsistency.Linearizable, cancellation)
+            var page = await ReadPageAsync(
+                new(left, RegionQueryKind.Scan), RegionLimits.KeysMax - 1, ReadConsistency.Linearizable, cancellation)
                 .ConfigureAwait(false);
             if (page.Found.Count > 0)
             {
@@ -346,8 +366,8 @@ public sealed class KeyValueStore
 
     /// <summary>
     /// Runs a function that reads and writes keys, as if no other caller used the store meanwhile. If another write
-    /// changes a key that the function has read, the function runs again, so it should have no other effects. If it
-    /// throws an exception, nothing is written.
+    /// changes a key or a range that the function has read, the function runs again, so it should have no other
+    /// effects. If it throws an exception, nothing is written.
     /// </summary>
     /// <remarks>Its reads and writes together have the limits of one write.</remarks>
     /// <param name="function">Reads and writes through the transaction that it gets.</param>
@@ -399,6 +419,27 @@ public sealed class KeyValueStore
         var result = ResultOf(writes, await _writes.WriteAsync(writes, mayCross, cancellation).ConfigureAwait(false));
         span?.SetStatus(ActivityStatusCode.Unset);
         return result;
+    }
+
+    /// <summary>Checks and executes the write of a transaction with ranges; null if they are unprotected.</summary>
+    internal async Task<KeyWriteResult?> TryExecuteAsync(RangeCommit commit, WriteOperation[] writes)
+    {
+        if (writes.Length > 0)
+        {
+            Limits.Check(writes);
+        }
+
+        if (Array.Exists(writes, static write => write.IsChange))
+        {
+            Running.Value?.RefuseOtherWrite();
+        }
+
+        ProtectLocks(writes);
+        using var span = StartSpan("kv write");
+        var result = await commit.TryRunAsync(writes).ConfigureAwait(false);
+        var outcome = result is null ? default(KeyWriteResult?) : ResultOf(commit.Operations, result);
+        span?.SetStatus(ActivityStatusCode.Unset);
+        return outcome;
     }
 
     private void ProtectLocks(ReadOnlySpan<WriteOperation> writes)
@@ -460,9 +501,6 @@ public sealed class KeyValueStore
         Bytes key, TimeSpan? lease = null, CancellationToken cancellation = default) =>
         KeyLock.TakeAsync(this, key, lease, isPatient: false, _locks, cancellation);
 
-    private static Bytes EndOf(Bytes prefix) =>
-        Base.KeyRange.Prefix(prefix.Memory) is { IsUnbounded: false } range ? range.End : default;
-
     private static KeyValue PairOf(FoundKey found) => KeyValue.Of(found.Key, found);
 
     private async IAsyncEnumerable<FoundKey> ScanAsync(
@@ -472,24 +510,35 @@ public sealed class KeyValueStore
         ReadConsistency consistency,
         [EnumeratorCancellation] CancellationToken cancellation)
     {
-        var left = to.IsEmpty ? Base.KeyRange.From(from.Memory) : Base.KeyRange.Between(from.Memory, to.Memory);
-        for (var keysMax = FirstPageKeys; !left.IsEmpty; keysMax = RegionLimits.KeysMax)
+        // The caller that enumerates decides about the transaction, and not the one that creates the scan.
+        var scan = KeyScan.Of(from, to, kind);
+        await foreach (var found in Begin(scan, consistency, cancellation).ConfigureAwait(false))
         {
-            var page = await ReadAsync(left, keysMax, kind, consistency, cancellation).ConfigureAwait(false);
-            foreach (var found in page.Found)
-            {
-                yield return found;
-            }
-
-            if (page.Next is not { } rest)
-            {
-                yield break;
-            }
-
-            left = kind == RegionQueryKind.ScanBack ? Base.KeyRange.Between(left.Start, rest)
-                : left.IsUnbounded ? Base.KeyRange.From(rest)
-                : Base.KeyRange.Between(rest, left.End);
+            yield return found;
         }
+    }
+
+    private IAsyncEnumerable<FoundKey> Begin(KeyScan scan, ReadConsistency consistency, CancellationToken cancellation)
+    {
+        if (consistency != ReadConsistency.Local && Running.Value is { IsRunning: true } transaction)
+        {
+            return transaction.ScanAsync(scan, isOfStore: true, cancellation);
+        }
+
+        if (consistency == ReadConsistency.Snapshot)
+        {
+            return new SnapshotScan(_writes).ReadAsync(scan, cancellation);
+        }
+
+        return scan.ReadAsync((rest, keysMax) =>
+        {
+            if (consistency != ReadConsistency.Local && Running.Value is { IsRunning: true })
+            {
+                Usage.OnUnprotectedScan(rest.Range.Start.Span, "the scan began before it", isOfStore: true);
+            }
+
+            return ReadPageAsync(rest, keysMax, consistency, cancellation);
+        });
     }
 
     // The result has the keys of the operations from the first one on: of all, or of the one whose condition failed.
@@ -507,22 +556,16 @@ public sealed class KeyValueStore
         return previous;
     }
 
-    private static RegionResult RequireDone(RegionResult result) => result.Status == RegionStatus.Done
+    /// <summary>Returns the result of a read, or throws if the region could not execute it.</summary>
+    internal static RegionResult RequireDone(RegionResult result) => result.Status == RegionStatus.Done
         ? result
         : throw new CommandException("The region cannot read the query: its stores run a different version of Sampan.");
 
-    private async ValueTask<RegionResult> ReadAsync(
-        Base.KeyRange range,
-        int keysMax,
-        RegionQueryKind kind,
-        ReadConsistency consistency,
-        CancellationToken cancellation)
+    /// <summary>Reads the first page of a scan, outside of any transaction.</summary>
+    internal async ValueTask<RegionResult> ReadPageAsync(
+        KeyScan scan, int keysMax, ReadConsistency consistency, CancellationToken cancellation)
     {
-        if (consistency != ReadConsistency.Local && Running.Value is { IsRunning: true })
-        {
-            Usage.OnUnprotectedScan(range.Start.Span);
-        }
-
+        var (range, kind) = scan;
         using var span = StartSpan("kv scan");
         var query = RegionFormat.Scan(kind, range.Start.Span, range.IsUnbounded ? default : range.End.Span, keysMax);
         var result = await _router.SendAsync(
@@ -535,7 +578,8 @@ public sealed class KeyValueStore
 
         // A store of an earlier release can only return the keys with their values.
         return result.Status == RegionStatus.Invalid && kind is RegionQueryKind.ScanKeys or RegionQueryKind.Count
-            ? await ReadAsync(range, keysMax, RegionQueryKind.Scan, consistency, cancellation).ConfigureAwait(false)
+            ? await ReadPageAsync(scan with { Kind = RegionQueryKind.Scan }, keysMax, consistency, cancellation)
+                .ConfigureAwait(false)
             : RequireDone(result);
     }
 }

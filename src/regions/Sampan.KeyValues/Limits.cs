@@ -60,6 +60,15 @@ internal static class Limits
         }
     }
 
+    /// <summary>Returns a prefix unless it is empty, because an unset variable must not delete all keys.</summary>
+    public static Bytes CheckDeletedPrefix(Bytes prefix) => !prefix.IsEmpty
+        ? prefix
+        : throw Refuse(
+            "The prefix is empty; it must have at least 1 byte. To delete all keys, call DeleteRangeAsync with two "
+            + "empty bounds.",
+            nameof(prefix),
+            isEmpty: true);
+
     /// <summary>Reads a number that a region has accepted.</summary>
     public static long ParseNumber(Bytes value) =>
         long.Parse(value.Span, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture);

@@ -15,22 +15,24 @@ internal sealed class UsageChecks(ReleaseDefaults defaults, Action<string>? warn
     /// <summary>Selects which calls are refused or corrected. The other calls only cause a warning.</summary>
     public ReleaseDefaults Defaults => defaults;
 
-    /// <summary>The function of a transaction scans or counts the keys from this one on.</summary>
-    public void OnUnprotectedScan(ReadOnlySpan<byte> start)
+    /// <summary>
+    /// A transaction cannot protect its scan of the keys from this one on. Only a scan through the store can continue,
+    /// because earlier releases allowed that.
+    /// </summary>
+    public void OnUnprotectedScan(ReadOnlySpan<byte> start, string reason, bool isOfStore)
     {
-        const string Advice = "Keep the count or the list in a key that the transaction reads and writes. If the "
-            + "result may be outdated, read it before the transaction, or pass ReadConsistency.Local";
-        if (defaults.Has(DefaultCase.ScanInTransaction))
+        const string Advice = "If the result may be outdated, scan through the store with ReadConsistency.Local";
+        if (!isOfStore || defaults.Has(DefaultCase.ScanInTransaction))
         {
             throw new InvalidOperationException(
-                $"A transaction cannot scan or count the keys from \"{KeyText.Of(start)}\" on, because it would not "
-                + $"notice if another caller changed them. {Advice}.");
+                $"The transaction cannot protect its scan of the keys from \"{KeyText.Of(start)}\" on, because "
+                + $"{reason}. {Advice}.");
         }
 
-        Warn($"a transaction scans or counts keys, and will not notice if another caller changes them. {Advice}");
+        Warn($"a transaction will not notice if another caller changes keys that it scans, because {reason}. {Advice}");
     }
 
-    /// <summary>A get has returned the committed value of a key that its transaction has changed.</summary>
+    /// <summary>A read has returned the committed value of a key that its transaction has changed.</summary>
     public void OnHiddenWrite() => Warn(
         "a transaction reads a key through the store after changing it, and gets the value without that change. Call "
         + "GetAsync of that transaction, or set Defaults to 0.3");

@@ -4,7 +4,7 @@ namespace Sampan.Regions.Machine;
 
 /// <summary>What a replica waits for. The time of a region advances only with its commands.</summary>
 /// <param name="ExpiryTicks">When the next key may expire; 0 for never.</param>
-/// <param name="ViewTicks">When the view of an abandoned backup is freed; 0 if there is no view.</param>
+/// <param name="ViewTicks">When the view of an abandoned backup or scan is freed; 0 if there is no view.</param>
 /// <param name="Hold">The latest hold on writes.</param>
 /// <param name="OldestRow">The number of the oldest row of an unfinished write; 0 if there is none.</param>
 /// <param name="LastRow">The number of the latest such row; 0 if the region has never had a step.</param>
@@ -19,6 +19,9 @@ internal readonly record struct RegionDeadlines(
 
     /// <inheritdoc cref="State.RegionState.SharesNumbers"/>
     public bool SharesNumbers { get; init; }
+
+    /// <inheritdoc cref="State.RegionState.HasRanges"/>
+    public bool HasRanges { get; init; }
 
     /// <summary>How many writes and steps this replica has told its callers to repeat, because of intents.</summary>
     public long Conflicts { get; init; }

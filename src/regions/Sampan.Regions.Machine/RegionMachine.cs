@@ -5,6 +5,7 @@ using Sampan.MultiRaft.Abstractions;
 using Sampan.Regions.Machine.Backups;
 using Sampan.Regions.Machine.Format;
 using Sampan.Regions.Machine.Moves;
+using Sampan.Regions.Machine.Ranges;
 using Sampan.Regions.Machine.Reads;
 using Sampan.Regions.Machine.Snapshots;
 using Sampan.Regions.Machine.State;
@@ -36,6 +37,7 @@ internal sealed class RegionMachine : IStateMachine
     private readonly RegionMoves _moves;
     private readonly KeyExpiry _expiry;
     private readonly RegionBackups _backups;
+    private readonly RangeViews _views;
     private readonly TransactionTable _rows;
     private readonly RegionTransactions _transactions;
     private readonly KeyReservations _reservations;
@@ -58,9 +60,14 @@ internal sealed class RegionMachine : IStateMachine
         _rows = new TransactionTable(_keys, _pending);
         _reservations = new KeyReservations(_rows);
         var additions = new SharedAdditions(_keys, _pending, _rows);
-        _conflicts = new KeyConflicts(_rows, _reservations, additions);
-        _writer = new KeyWriter(region, _keys, _pending, _expiry, _conflicts);
-        _transactions = new RegionTransactions(_rows, _conflicts, additions, _writer);
+        var ranges = new RangeIntents(_rows);
+        _views = new RangeViews(_keys, storage);
+        _conflicts = new KeyConflicts(_rows, _reservations, additions, ranges);
+        _writer = new KeyWriter(region, _keys, _pending, _expiry, _conflicts)
+        {
+            Ranges = new RangeReads(region, _keys, _pending, _views),
+        };
+        _transactions = new RegionTransactions(_rows, _conflicts, additions, _writer, ranges, _views);
         _moves = new RegionMoves(region, _keys, _pending, _expiry, _rows);
         _backups = new RegionBackups(region, _keys, storage, _rows);
         _state = storage.TryRead(_keys.State, out var stored)
@@ -84,13 +91,18 @@ internal sealed class RegionMachine : IStateMachine
 
     /// <summary>What needs a command after some time, on the thread that applies commands.</summary>
     public RegionDeadlines Deadlines =>
-        new(_state.NextExpiryTicks, _backups.ViewEndTicks, _state.Hold, _rows.Oldest, _state.LastRow)
+        new(_state.NextExpiryTicks, ViewEndTicks, _state.Hold, _rows.Oldest, _state.LastRow)
         {
             HasPresenceSteps = _state.HasPresenceSteps,
             SharesKeys = _state.SharesKeys,
             SharesNumbers = _state.SharesNumbers,
+            HasRanges = _state.HasRanges,
             Conflicts = _answeredConflicts,
         };
+
+    private long ViewEndTicks => _views.EndTicks == 0 || _backups.ViewEndTicks == 0
+        ? Math.Max(_views.EndTicks, _backups.ViewEndTicks)
+        : Math.Min(_views.EndTicks, _backups.ViewEndTicks);
 
     /// <inheritdoc/>
     public int Apply(ApplyContext context, ReadOnlySpan<Command> commands)
@@ -111,7 +123,7 @@ internal sealed class RegionMachine : IStateMachine
             }
         }
 
-        _backups.FreeUntil(_state.TimeTicks);
+        FreeViewsUntil(_state.TimeTicks);
         _state.AppliedIndex = context.LastIndex;
         if (commands.Length > 0 || WrittenIndex > 0)
         {
@@ -128,6 +140,7 @@ internal sealed class RegionMachine : IStateMachine
         RegionFormat.SplitQuery(query) switch
         {
             (RegionQueryKind.ScanBackup, var body) => (IAnswer)_backups.Scan(body),
+            (RegionQueryKind.ScanView, var body) => _views.Scan(body),
             (RegionQueryKind.ReadRows, var body) => _backups.ReadRows(body),
             (RegionQueryKind.Repeat, { Length: > sizeof(ulong) } body) =>
                 Freeze(body[sizeof(ulong)..], new ByteReader(body).UInt64()),
@@ -144,8 +157,8 @@ internal sealed class RegionMachine : IStateMachine
         _cut = null;
     }
 
-    /// <summary>Frees the views of backups, which keep the storage open. No command may follow.</summary>
-    public void Close() => _backups.FreeUntil(long.MaxValue);
+    /// <summary>Frees the frozen views, which keep the storage open. No command may follow.</summary>
+    public void Close() => FreeViewsUntil(long.MaxValue);
 
     /// <inheritdoc/>
     public ISnapshotWriter BeginSnapshot() => new RegionSnapshotWriter(_state, _keys, _storage.Freeze());
@@ -153,10 +166,18 @@ internal sealed class RegionMachine : IStateMachine
     /// <inheritdoc/>
     public void Install(ISnapshotSource snapshot)
     {
+        // The snapshot may skip an entry that replaces a view.
+        _views.FreeUntil(long.MaxValue);
         _sessions.Replaced();
         _state = RegionInstallation.Run(snapshot, _keys, _storage);
         _rows.Load(_state, _storage);
         WrittenIndex = _state.AppliedIndex;
+    }
+
+    private void FreeViewsUntil(long timeTicks)
+    {
+        _backups.FreeUntil(timeTicks);
+        _views.FreeUntil(timeTicks);
     }
 
     private RegionView Freeze(ReadOnlyMemory<byte> query, ulong lastRow) =>
@@ -199,8 +220,7 @@ internal sealed class RegionMachine : IStateMachine
 
         return kind switch
         {
-            RegionCommandKind.Write or RegionCommandKind.WriteEach or RegionCommandKind.WriteExpiring
-                or RegionCommandKind.Steps or RegionCommandKind.PresenceSteps =>
+            _ when RegionFormat.IsWrite(kind) || RegionFormat.HasSteps(kind) =>
                 ApplyWrite(position, kind, body, isResultWanted),
             RegionCommandKind.Expire => _expiry.Apply(_state, body).Encode(),
             RegionCommandKind.Backup => _backups.Apply(_state, body).Encode(),
@@ -247,7 +267,7 @@ internal sealed class RegionMachine : IStateMachine
     // Nothing may be pending before a view is frozen, or a whole chunk is added or deleted.
     private static bool NeedsWriteFirst(RegionCommandKind kind) => kind
         is RegionCommandKind.Backup or RegionCommandKind.Ingest or RegionCommandKind.FinishMove
-        or RegionCommandKind.IngestRows or RegionCommandKind.Repair;
+        or RegionCommandKind.IngestRows or RegionCommandKind.Repair or RegionCommandKind.ViewStep;
 
     private void Write()
     {

@@ -1,6 +1,7 @@
 using Sampan.Base;
 using Sampan.KeyValues.Tests.Fixture;
 using Sampan.MultiRaft.Abstractions;
+using Sampan.Regions.Machine.Format;
 using Sampan.Testing;
 
 namespace Sampan.KeyValues.Tests;
@@ -13,32 +14,95 @@ public sealed class UsageTests
     private readonly List<string> _warnings = [];
 
     [Theory]
-    [InlineData(true, ReadConsistency.Linearizable, 0, 0)]
-    [InlineData(false, ReadConsistency.Linearizable, 4, 1)]
-    [InlineData(true, ReadConsistency.Local, 4, 0)]
-    [InlineData(false, ReadConsistency.Local, 4, 0)]
-    public async Task Scan_in_a_transaction_is_reported(bool isStrict, ReadConsistency mode, int loans, int warnings)
+    [InlineData(true, ReadConsistency.Linearizable, 2)]
+    [InlineData(false, ReadConsistency.Linearizable, 2)]
+    [InlineData(false, ReadConsistency.Snapshot, 2)]
+    [InlineData(true, ReadConsistency.Local, 1)]
+    public async Task Scan_through_the_store_joins_the_transaction(bool isStrict, ReadConsistency mode, int runs)
     {
-        var store = NewStore(isStrict);
+        var (store, other) = (NewStore(isStrict), NewStore(isStrict));
         Func<Task>[] reads =
         [
             () => store.CountAsync("loan/", mode).AsTask(),
             () => store.ScanAsync("loan/", mode).CountAsync().AsTask(),
             () => store.ScanBackAsync("loan/", mode).CountAsync().AsTask(),
             () => store.ScanKeysAsync("loan/", mode).CountAsync().AsTask(),
+            () => store.TransactAsync(_ => store.CountAsync("loan/", mode).AsTask()),
         ];
 
-        foreach (var read in reads)
+        foreach (var (number, read) in reads.Index())
         {
-            var failure = await Record.ExceptionAsync(() => store.TransactAsync(transaction =>
+            var count = 0;
+            var running = store.TransactAsync(async transaction =>
             {
-                transaction.Add("loans", 1);
-                return read();
-            }));
-            Assert.Equal(loans == 0, failure is InvalidOperationException);
+                await read();
+                transaction.Add("runs", 1);
+                _ = ++count == 1 ? await other.PutAsync($"loan/{number}", "1") : 0;
+            });
+            _time.Advance(TimeSpan.FromSeconds(1));
+            await running;
+            Assert.Equal(runs, count);
         }
 
-        Assert.Equal((loans, warnings), (await store.AddAsync("loans", 0), _warnings.Count));
+        Assert.Empty(_warnings);
+    }
+
+    [Theory]
+    [InlineData("keys", "it scans more than 10,000 keys")]
+    [InlineData("bytes", "its ranges have more than 16 MiB in one region")]
+    [InlineData("scans", "it has more than 1,024 reads, scans and writes")]
+    [InlineData("member", "the cluster cannot check ranges yet: upgrade member 3")]
+    [InlineData("user", "the cluster cannot check ranges yet: upgrade member 3")]
+    public async Task Scan_that_cannot_be_protected_is_refused_or_reported(string cause, string reason)
+    {
+        var (strict, lenient) = (NewStore(isStrict: true), NewStore(isStrict: false));
+        var (keys, bytes) = cause switch { "keys" => (10_001, 0), "bytes" => (21, 1 << 20), _ => (0, 0) };
+        foreach (var part in Enumerable.Range(0, keys).Chunk(bytes > 0 ? 1 : 1000))
+        {
+            await strict.WriteAsync([.. part.Select(number => KeyWrite.Put($"loan/{number}", new byte[bytes]))]);
+        }
+
+        var code = cause is "user" ? RaftErrorCode.AccessDenied : RaftErrorCode.UnknownCommand;
+        _regions.Refuse = command =>
+            cause is "member" or "user" && RegionFormat.HasRanges(RegionFormat.SplitCommand(command).Kind)
+                ? new RaftException(code, RequestOutcome.NotApplied, "upgrade member 3")
+                : null;
+
+        foreach (var refused in (Task[])[RunAsync(strict, isOfStore: true), RunAsync(lenient, isOfStore: false)])
+        {
+            var failure = await Assert.ThrowsAsync<InvalidOperationException>(() => refused);
+            Assert.Contains($"from \"loan/\" on, because {reason}.", failure.Message, StringComparison.Ordinal);
+        }
+
+        await RunAsync(lenient, isOfStore: true);
+        Assert.Equal(1, await strict.AddAsync("runs", 0));
+        Assert.Contains(reason, Assert.Single(_warnings), StringComparison.Ordinal);
+
+        Task RunAsync(KeyValueStore store, bool isOfStore) => store.TransactAsync(async transaction =>
+        {
+            for (var i = 0; i < (cause is "scans" ? 1024 : 1); i++)
+            {
+                Assert.Equal(keys, await (isOfStore ? store.CountAsync("loan/") : transaction.CountAsync("loan/")));
+            }
+
+            transaction.Add("runs", 1);
+        });
+    }
+
+    [Theory]
+    [InlineData(true, 1, 0)]
+    [InlineData(false, 0, 1)]
+    public async Task Scan_through_the_store_sees_earlier_writes_or_warns(bool isStrict, int count, int warnings)
+    {
+        var store = NewStore(isStrict);
+
+        var counted = await store.TransactAsync(async transaction =>
+        {
+            transaction.Put("loan/1", "1");
+            return await store.CountAsync("loan/");
+        });
+
+        Assert.Equal((count, warnings), (counted, _warnings.Count));
     }
 
     [Fact]

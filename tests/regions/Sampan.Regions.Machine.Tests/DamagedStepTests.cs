@@ -1,3 +1,4 @@
+using System.Security.Cryptography;
 using Sampan.Base;
 using Sampan.Regions.Machine.Format;
 using Sampan.Regions.Machine.Tests.Fixture;
@@ -21,10 +22,11 @@ public sealed class DamagedStepTests
             {
                 _ = prng.Chance(1, 20) ? region.Apply(RegionFormat.ShareKeys()) : null;
                 _ = prng.Chance(1, 40) ? region.Apply(RegionFormat.ShareNumbers()) : null;
-                var step = Draw(prng).Encode().ToArray();
+                var drawn = Draw(prng);
+                var step = drawn.Encode().ToArray();
                 step[prng.NextBelow(step.Length)] ^= prng.Chance(1, 2) ? (byte)0 : (byte)prng.NextBelow(256);
                 var length = prng.Chance(1, 20) ? prng.NextBelow(step.Length) : step.Length;
-                var command = TransactionStep.CommandOf(step.AsSpan(0, length));
+                var command = TransactionStep.CommandOf(step.AsSpan(0, length), drawn.Command);
                 RequestFormat.Place(command, new SessionPosition(region.Session, number, number));
                 region.TimeTicks += TimeSpan.TicksPerMillisecond;
 
@@ -41,15 +43,22 @@ public sealed class DamagedStepTests
 
     private static TransactionStep Draw(Prng prng)
     {
-        return new((TransactionStepKind)prng.NextBetween(1, 7), (UInt128)prng.NextBelow(4))
+        return new((TransactionStepKind)prng.NextBetween(1, 9), (UInt128)prng.NextBelow(4))
         {
             Home = Key(),
             StartTicks = Ticks(),
             DeadlineTicks = Ticks(),
             Revision = prng.NextBelow(3UL),
             Keys = [Key(), Key()],
-            Operations = [Operation(), Operation()],
+            Operations = prng.NextBelow(8) switch
+            {
+                0 => [WriteOperation.FreezeRange(Range(), snapshot: 1)],
+                1 or 2 => [WriteOperation.CheckRange(Range(), count: 0, SHA256.HashData([])), Operation()],
+                _ => [Operation(), Operation()],
+            },
         };
+
+        KeyRange Range() => prng.Chance(1, 2) ? KeyRange.From(Key()) : KeyRange.Between(default, Key());
 
         ReadOnlyMemory<byte> Key() => TestRegion.Bytes($"{"abcdef"[prng.NextBelow(6)]}");
 

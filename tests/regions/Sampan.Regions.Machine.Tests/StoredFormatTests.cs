@@ -83,6 +83,25 @@ public sealed class StoredFormatTests
         Assert.Equal((true, 0UL), (region.Machine.Deadlines.SharesKeys, region.Machine.Deadlines.OldestRow));
     }
 
+    [Fact]
+    public void A_snapshot_of_format_7_continues_with_its_range_intents()
+    {
+        var lines = Read("region-7-ranges");
+        var region = new TestRegion(1) { TimeTicks = 2_000 };
+        using var snapshot = new MemorySnapshot(lines[0], index: 1);
+        region.Machine.Install(snapshot);
+        Assert.True(region.Machine.Deadlines.HasRanges);
+
+        var results = lines[1..].Select(line => TestRegion.Decode(region.ApplyMove(line).Found[0].Value.ToArray()))
+            .ToArray();
+
+        Assert.Equal(
+            "NotHere Done Done Done Done ConditionFailed Done Done",
+            string.Join(' ', results.Select(result => result.Status)));
+        Assert.Equal("d", TestRegion.Text(Assert.Single(results[1].Found).Key));
+        Assert.Equal(("3", 0L), (region.Get("f"), region.Machine.Deadlines.ViewTicks));
+    }
+
     /// <summary>A replica of an earlier release gives this result too.</summary>
     [Fact]
     public void Kind_12_cannot_carry_the_conditions_of_kind_14()

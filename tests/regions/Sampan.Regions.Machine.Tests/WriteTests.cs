@@ -137,7 +137,7 @@ public sealed class WriteTests
 
     /// <summary>Another store may know the command, so the replicas would differ.</summary>
     [Theory]
-    [InlineData(1, 17)]
+    [InlineData(1, 99)]
     [InlineData(2, 1)]
     public void Command_of_a_later_version_stops_the_region(byte version, byte kind)
     {
@@ -153,10 +153,10 @@ public sealed class WriteTests
         var key = new RegionKeys(_region.Id).State;
         Assert.True(_region.Storage.TryRead(key, out var state));
         var batch = new StorageBatch();
-        batch.Put(key, [7, .. state.Span[1..]]);
+        batch.Put(key, [8, .. state.Span[1..]]);
         _region.Storage.Write(batch);
         var refusal = Assert.Throws<InvalidDataException>(
             () => new RegionMachine(_region.Id, _region.Storage, hasAllKeys: true));
-        Assert.EndsWith("reads format 6: update this store", refusal.Message, StringComparison.Ordinal);
+        Assert.EndsWith("reads format 7: update this store", refusal.Message, StringComparison.Ordinal);
     }
 }

@@ -41,6 +41,36 @@ public sealed class ClusterTests
             .GetAsync("sum", ReadConsistency.Local))?.Value.ToString());
     }
 
+    [Fact]
+    public async Task Counts_in_transactions_are_exact_and_a_snapshot_outlasts_its_keys_and_its_leader()
+    {
+        await using var cluster = await TestCluster.StartAsync(3, groups => groups.AddKeyValues());
+        var leader = await cluster.LeaderAsync(_first);
+        var store = cluster.Store(cluster.Stores.First(one => one != leader)).KeyValues();
+        await store.WriteAsync([.. Enumerable.Range(0, 300).Select(number => KeyWrite.Put($"room/{number}", ""))]);
+        await Task.WhenAll(Enumerable.Range(0, 8).Select(caller => store.TransactAsync(
+            async transaction =>
+            {
+                if (await transaction.CountAsync("room/") < 303)
+                {
+                    transaction.Put($"room/+{caller}", "");
+                }
+            },
+            TimeSpan.FromMinutes(1))));
+
+        var count = 0;
+        await foreach (var unused in store.ScanBackAsync("room/", ReadConsistency.Snapshot))
+        {
+            if (++count == 1)
+            {
+                Assert.Equal(303, await store.DeletePrefixAsync("room/"));
+                cluster.Kill(leader);
+            }
+        }
+
+        Assert.Equal(303, count);
+    }
+
     /// <summary>The database needs memory, threads and a library of 16 MB.</summary>
     [Fact]
     public async Task Store_without_keys_has_no_database()

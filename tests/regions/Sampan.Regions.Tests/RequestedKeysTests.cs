@@ -2,6 +2,7 @@ using Sampan.Base;
 using Sampan.Placement;
 using Sampan.Regions.Machine.Backups;
 using Sampan.Regions.Machine.Format;
+using Sampan.Regions.Machine.Ranges;
 using Sampan.Regions.Machine.Transactions;
 using Sampan.Regions.Machine.Writes;
 
@@ -45,6 +46,24 @@ public sealed class RequestedKeysTests
                 Operations = [WriteOperation.Delete("a"u8.ToArray()), WriteOperation.Check("b"u8.ToArray())],
             };
             return KeysOf(TransactionStep.CommandOf(step.Encode().Span), isCommand: true);
+        }
+    }
+
+    [Fact]
+    public void A_check_a_snapshot_and_its_pages_need_the_right_to_read_the_whole_range()
+    {
+        var range = KeyRange.Between("a"u8.ToArray(), "m"u8.ToArray());
+        WriteOperation[] reads =
+            [WriteOperation.CheckRange(range, 0, new byte[32]), WriteOperation.FreezeRange(range, snapshot: 1)];
+        var steps = reads.Select(read => new TransactionStep(TransactionStepKind.Write, 0) { Operations = [read] });
+
+        Assert.All(steps, step => AssertReads(TransactionStep.CommandOf(step.Encode().Span, step.Command), true));
+        AssertReads(RangeViews.EncodeScan(1, range, RegionQueryKind.Scan, 10), isCommand: false);
+
+        static void AssertReads(ReadOnlyMemory<byte> request, bool isCommand)
+        {
+            var (keys, isWrite) = Assert.Single(RequestedKeys.Of(RegionNumber.ToGroup(1), request, isCommand) ?? []);
+            Assert.Equal("a m False", $"{new Bytes(keys.Start)} {new Bytes(keys.End)} {isWrite}");
         }
     }
 

@@ -14,7 +14,7 @@ internal sealed partial class CommandStream
     public async ValueTask<ReadResult> ReadAsync(
         ReadOnlyMemory<byte> query, ReadConsistency consistency, CancellationToken limit)
     {
-        if (consistency == ReadConsistency.Linearizable && !IsSettled)
+        if (consistency != ReadConsistency.Local && !IsSettled)
         {
             await SettleAsync(limit).ConfigureAwait(false);
         }

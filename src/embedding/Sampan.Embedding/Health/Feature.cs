@@ -47,6 +47,9 @@ internal sealed record Feature(string Name, string Purpose)
     /// <summary>The one intent of a write for a numeric key, with which refusals and checks share it too.</summary>
     public static readonly Feature SharedNumbers = new("shared-numbers", "refusals and checks that share a key");
 
+    /// <summary>The steps and the intents that check or freeze a range.</summary>
+    public static readonly Feature Ranges = new("ranges", "scans in transactions and snapshots");
+
     /// <summary>Enums as names in the states and commands of an application. Members of a cluster have none.</summary>
     public static readonly Feature EnumNames = new("enum-names", "enums as names");
 
@@ -61,6 +64,6 @@ internal sealed record Feature(string Name, string Purpose)
     [
         KeyExpiry, ProducerExpiry, ClockOffsets, RuleInheritance, TopicSettings, TopicCompaction,
         ConsumerProtocol, KafkaListeners, Transactions, IfPresent, SharedKeys, OffsetJumps, PartitionLives,
-        SharedNumbers,
+        SharedNumbers, Ranges,
     ];
 }

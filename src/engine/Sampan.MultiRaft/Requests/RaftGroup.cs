@@ -159,7 +159,7 @@ internal sealed class RaftGroup : IRaftGroup, IRunProposer
         PostControl(RequestKind.Snapshot, null, default, cancellation);
 
     private static RequestKind KindOf(ReadConsistency consistency) =>
-        consistency == ReadConsistency.Linearizable ? RequestKind.Read : RequestKind.ReadLocal;
+        consistency == ReadConsistency.Local ? RequestKind.ReadLocal : RequestKind.Read;
 
     private JoinedRead Join(JoinedRead read, ReadConsistency consistency, CancellationToken cancellation)
     {

@@ -20,6 +20,7 @@ internal sealed class RegionClient
 
     // These steps can wait for an upgrade, which must not delay the other steps.
     private readonly RegionBatches? _presenceSteps;
+    private readonly RegionBatches? _rangeSteps;
 
     /// <summary>A client of the region at the end of this channel.</summary>
     public RegionClient(IGroupChannel channel, TimeSpan requestTimeout, TimeProvider time)
@@ -40,6 +41,7 @@ internal sealed class RegionClient
             new(this, directory, shared.Gets, isWrite: false),
             new(this, directory, shared.Steps, isWrite: true) { Kind = RegionCommandKind.Steps });
         _presenceSteps = new(this, directory, shared.Steps, isWrite: true) { Kind = RegionCommandKind.PresenceSteps };
+        _rangeSteps = new(this, directory, shared.Steps, isWrite: true) { Kind = RegionCommandKind.RangeSteps };
     }
 
     /// <summary>Sends an atomic write, which takes effect at most once.</summary>
@@ -61,7 +63,13 @@ internal sealed class RegionClient
         ReadOnlyMemory<byte> step, RegionCommandKind kind, CancellationToken cancellation)
     {
         cancellation.ThrowIfCancellationRequested();
-        var batches = kind == RegionCommandKind.Steps ? _batches?.Steps : _presenceSteps;
+        var batches = kind switch
+        {
+            RegionCommandKind.Steps => _batches?.Steps,
+            RegionCommandKind.PresenceSteps => _presenceSteps,
+            RegionCommandKind.RangeSteps => _rangeSteps,
+            _ => null,
+        };
         if (step.Length <= RegionBatches.ItemBytesMax && batches is not null && _batches?.Shared.IsAccepted() == true
             && await batches.SendAsync(WriteOperation.Put(default, step), cancellation).ConfigureAwait(false)
                 is { } joined)
@@ -84,7 +92,7 @@ internal sealed class RegionClient
         ReadOnlyMemory<byte> key, ReadConsistency consistency, CancellationToken cancellation)
     {
         cancellation.ThrowIfCancellationRequested();
-        var joined = consistency == ReadConsistency.Linearizable
+        var joined = consistency != ReadConsistency.Local
             && _batches is var (shared, _, batches, _) && shared.IsAccepted()
                 ? await batches.SendAsync(WriteOperation.Put(key, default), cancellation).ConfigureAwait(false)
                 : null;

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Runtime.CompilerServices;
+using Sampan.Base;
 using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Placement;
@@ -155,6 +156,15 @@ internal sealed class RegionRouter
         }
 
         return parts;
+    }
+
+    /// <inheritdoc cref="RegionTable.Cut"/>
+    public List<KeyRange> Cut(in KeyRange range)
+    {
+        lock (_gate)
+        {
+            return _table.Cut(range);
+        }
     }
 
     /// <summary>Adds what is known of a region.</summary>

@@ -90,7 +90,7 @@ internal sealed class CrossRegionWrite(
 
     // The home takes no intent.
     private bool CanShare(WriteOperation write, Bytes key) => new Bytes(write.Key) != key
-        || new Bytes(_writes[_home].Key) == key || write.Kind == OperationKind.Check || write.IsNumeric;
+        || new Bytes(_writes[_home].Key) == key || !write.IsChange || write.IsNumeric;
 
     private async ValueTask<WritePermits.Permit> BeginPermitAsync(Bytes? key)
     {
@@ -159,7 +159,7 @@ internal sealed class CrossRegionWrite(
     private Task PrepareAsync(Part part) => SendAsync(part, new TransactionStep(TransactionStepKind.Prepare, _id)
     {
         Home = _writes[_home].Key,
-        ChangesHome = _writes[_home].Kind != OperationKind.Check,
+        ChangesHome = _writes[_home].IsChange,
         StartTicks = _startTicks,
         DeadlineTicks = _homeTicks,
         Operations = part.Operations,
@@ -179,7 +179,7 @@ internal sealed class CrossRegionWrite(
         return new TransactionStep(commits ? TransactionStepKind.Decide : TransactionStepKind.Probe, _id)
         {
             Home = _writes[_home].Key,
-            ChangesHome = _writes[_home].Kind != OperationKind.Check,
+            ChangesHome = _writes[_home].IsChange,
             StartTicks = _startTicks,
             DeadlineTicks = deadline,
             Revision = revision,
@@ -295,7 +295,7 @@ internal sealed class CrossRegionWrite(
         {
             foreach (var operation in Operations)
             {
-                if (hasChecks || operation.Kind != OperationKind.Check)
+                if (hasChecks || operation.IsChange)
                 {
                     keys.Add(operation.Key);
                 }

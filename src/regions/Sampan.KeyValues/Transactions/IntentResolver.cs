@@ -55,7 +55,13 @@ internal sealed class IntentResolver(RegionRouter router, TimeProvider time)
         var result = await router.SendAsync(step).ConfigureAwait(false);
         if (result.Status != RegionStatus.NotHere)
         {
-            RequireDone(result);
+            // A move has cut a range intent, whose next pieces can be in other regions.
+            if (RequireDone(result).Found is [_, ..] pieces)
+            {
+                await ResolveAsync(step.Id, [.. pieces.Select(piece => piece.Key)], step.Revision)
+                    .ConfigureAwait(false);
+            }
+
             return;
         }
 

@@ -21,7 +21,7 @@ internal sealed class KeyHeat
         var (home, most) = (0, -1);
         for (var i = 0; i < writes.Length; i++)
         {
-            var uses = Add(writes[i].Key.Span, writes[i].Kind == OperationKind.Check ? 0 : 1);
+            var uses = Add(writes[i].Key.Span, writes[i].IsChange ? 1 : 0);
 
             // Opposite transfers get the same home, so that neither holds an intent while it waits for the other.
             if (uses > most || (uses == most && writes[i].Key.Span.SequenceCompareTo(writes[home].Key.Span) < 0))

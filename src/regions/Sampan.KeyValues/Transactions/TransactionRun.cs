@@ -1,6 +1,7 @@
 using System.Globalization;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Placement;
+using Sampan.Ranges;
 using Sampan.Regions.Machine.Writes;
 
 namespace Sampan.Transactions;
@@ -13,6 +14,7 @@ internal sealed class TransactionRun(
     private const int DoublingsMax = 8;
 
     private ReadOnlyMemory<byte> _contended;
+    private bool _isRangeContended;
     private int _conflicts;
 
     /// <summary>Returns the result of the run that has committed, or throws its exception.</summary>
@@ -31,7 +33,7 @@ internal sealed class TransactionRun(
                 var (writes, reads) = transaction.End(hasWrites: run.IsCompletedSuccessfully);
                 ended.Token.ThrowIfCancellationRequested();
                 if (run.Exception?.InnerException is RaftException
-                    || await TryCommitAsync(writes, reads).ConfigureAwait(false))
+                    || await TryCommitAsync(transaction.ListRanges(), writes, reads).ConfigureAwait(false))
                 {
                     return await run.ConfigureAwait(false);
                 }
@@ -55,17 +57,38 @@ internal sealed class TransactionRun(
     }
 
     // The time limit does not interrupt the write, whose outcome would then be unknown.
-    private async Task<bool> TryCommitAsync(WriteOperation[] writes, int reads)
+    private async Task<bool> TryCommitAsync(List<RangeCheck> ranges, WriteOperation[] writes, int reads)
     {
+        if (ranges.Count > 0)
+        {
+            var commit = new RangeCommit(coordinator, store.Usage, ranges, cancellation);
+            if (await store.TryExecuteAsync(commit, writes).ConfigureAwait(false) is { } outcome)
+            {
+                return HasCommitted(outcome, commit.Operations, reads + commit.Operations.Length - writes.Length);
+            }
+        }
+
         // A single read is consistent by itself.
-        if ((writes, reads) is ([], _) or ([{ Kind: OperationKind.Check }], 1)
-            || await store.ExecuteAsync(writes, mayCross: true, isOfLock: false, cancellation).ConfigureAwait(false)
-                is not { FailedCondition: { } failed } result)
+        if ((writes, reads) is ([], _) or ([{ Kind: OperationKind.Check }], 1))
+        {
+            return true;
+        }
+
+        var result = await store.ExecuteAsync(writes, mayCross: true, isOfLock: false, cancellation)
+            .ConfigureAwait(false);
+        return HasCommitted(result, writes, reads);
+    }
+
+    // Returns false after a conflict, and throws if a condition of the function has failed.
+    private bool HasCommitted(KeyWriteResult result, WriteOperation[] writes, int reads)
+    {
+        if (result.FailedCondition is not { } failed)
         {
             return true;
         }
 
         _contended = writes[failed].Key;
+        _isRangeContended = writes[failed].ReadsRange;
         if (failed >= reads)
         {
             var key = KeyText.Of(_contended.Span);
@@ -82,5 +105,8 @@ internal sealed class TransactionRun(
         ? "its function did not return, or a key that it reads is unavailable."
         : string.Create(
             CultureInfo.InvariantCulture,
-            $"other writes changed its keys {_conflicts} times, most recently \"{KeyText.Of(_contended.Span)}\"."));
+            $"other writes changed its keys {_conflicts} times, most recently {NameContended()}."));
+
+    private string NameContended() =>
+        $"{(_isRangeContended ? "in the range from " : string.Empty)}\"{KeyText.Of(_contended.Span)}\"";
 }

@@ -50,6 +50,21 @@ internal sealed class WriteCoordinator
             ? Router.WriteAsync(writes, cancellation)
             : WriteSeveralAsync(writes, mayCross, cancellation);
 
+    /// <summary>Whether a member refuses a command in this way if not all members know that command.</summary>
+    public static bool MayNeedUpgrade(RaftException refusal) => refusal.Outcome == RequestOutcome.NotApplied
+        && refusal.Code is RaftErrorCode.UnknownCommand or RaftErrorCode.InvalidRequest or RaftErrorCode.AccessDenied;
+
+    /// <summary>Returns a result, or throws a <see cref="RaftException"/> if the write has waited too long.</summary>
+    public RegionResult RequireAdmitted(RegionResult result, WriteOperation[] writes)
+    {
+        if (result.Status == RegionStatus.Queued)
+        {
+            throw result.Failed < 0 ? RefuseOverload() : Router.RefuseBusy(writes[result.Failed].Key);
+        }
+
+        return result;
+    }
+
     /// <summary>Returns the ID of a new attempt.</summary>
     public UInt128 NextId()
     {
@@ -137,10 +152,7 @@ internal sealed class WriteCoordinator
                         .WaitAsync(cancellation).ConfigureAwait(false),
                 };
             }
-            catch (RaftException refusal) when (mayCross && parts.Count > 1
-                && refusal.Outcome == RequestOutcome.NotApplied
-                && refusal.Code is RaftErrorCode.UnknownCommand or RaftErrorCode.InvalidRequest
-                    or RaftErrorCode.AccessDenied)
+            catch (RaftException refusal) when (mayCross && parts.Count > 1 && MayNeedUpgrade(refusal))
             {
                 var reason = $"the cluster cannot change them atomically yet: {refusal.Message}";
                 result = await WriteWithoutStepsAsync(writes, reason, cancellation).ConfigureAwait(false);
@@ -148,8 +160,7 @@ internal sealed class WriteCoordinator
 
             if (result.Status != RegionStatus.NotHere)
             {
-                return result.Status != RegionStatus.Queued ? result
-                    : throw (result.Failed < 0 ? RefuseOverload() : Router.RefuseBusy(writes[result.Failed].Key));
+                return RequireAdmitted(result, writes);
             }
 
             await Router.WaitAsync(writes[0].Key, begin, delay, cancellation).ConfigureAwait(false);

@@ -9,6 +9,12 @@ namespace Sampan.Regions.Machine.Backups;
 /// <summary>Reads a page of a frozen view. The cursor stays usable if the view is freed meanwhile.</summary>
 internal sealed class BackupPage(IStorageCursor? cursor, long timeTicks) : IAnswer
 {
+    /// <summary>The kind of scan.</summary>
+    public RegionQueryKind Kind { get; init; } = RegionQueryKind.ScanBackup;
+
+    /// <summary>The largest number of keys.</summary>
+    public int KeysMax { get; init; } = 10 * RegionLimits.KeysMax;
+
     /// <inheritdoc/>
     public ReadOnlyMemory<byte> ReadAnswer()
     {
@@ -17,7 +23,7 @@ internal sealed class BackupPage(IStorageCursor? cursor, long timeTicks) : IAnsw
             return new RegionResult { Status = RegionStatus.NotHere }.Encode();
         }
 
-        var (found, next) = KeyPage.Read(cursor, RegionQueryKind.ScanBackup, 10 * RegionLimits.KeysMax, timeTicks);
+        var (found, next) = KeyPage.Read(cursor, Kind, KeysMax, timeTicks);
         return new RegionResult { Status = RegionStatus.Done, Found = found, Next = next }.Encode();
     }
 

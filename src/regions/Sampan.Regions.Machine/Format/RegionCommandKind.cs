@@ -55,4 +55,10 @@ internal enum RegionCommandKind : byte
 
     /// <summary>Sets <see cref="State.RegionState.SharesNumbers"/>.</summary>
     ShareNumbers = 17,
+
+    /// <summary>One step that freezes, renews or releases the views of a snapshot.</summary>
+    ViewStep = 18,
+
+    /// <summary><see cref="PresenceSteps"/> whose operations can check ranges.</summary>
+    RangeSteps = 19,
 }

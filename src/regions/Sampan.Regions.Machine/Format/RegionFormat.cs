@@ -28,7 +28,7 @@ namespace Sampan.Regions.Machine.Format;
 /// WriteEach, WriteExpiring  as Write; if 2 is added to the second field, a time to live in ms (8) follows the operand
 /// Expire       the largest number of keys to delete (4)
 /// Backup       step (1), ID of the backup (8)
-/// Steps, PresenceSteps  number of steps (4), each as a TransactionStep
+/// Steps, PresenceSteps, ViewStep, RangeSteps  number of steps (4), each as a TransactionStep
 /// IngestRows   as Ingest; after the chunk: the fence (8), the number of rows (4), each row (length, bytes)
 /// ShareKeys, ShareNumbers  none
 /// ReserveForRead  ID of the read (8), its keys (range), whether it has ended (1)
@@ -42,7 +42,8 @@ namespace Sampan.Regions.Machine.Format;
 /// bytes); <c>Scan</c> and <c>ScanBack</c> start and end (length, bytes), and the largest number of keys (4);
 /// <c>FindChunk</c> a <see cref="ChunkSearch"/>; <c>CopyChunk</c> the fields of <c>PrepareMove</c> and a search in
 /// this range; <c>ScanKeys</c> and <c>Count</c> those of <c>Scan</c>; <c>ScanBackup</c> the ID (8) and a range;
-/// <c>GetEach</c> see <see cref="BatchFormat"/>; others have none.
+/// <c>ScanView</c> the ID (16), a range, the kind of scan (1) and the largest number of keys (4); <c>GetEach</c> see
+/// <see cref="BatchFormat"/>; others have none.
 /// </para>
 /// <para><see cref="RegionResult"/> describes results.</para>
 /// </remarks>
@@ -165,7 +166,7 @@ internal static class RegionFormat
         RequestFormat.IsOpen(command)
         || (RequestFormat.TryReadCommand(command, out _)
             && KindOf(RequestFormat.NamedPartOf(command)) is >= (byte)RegionCommandKind.Write
-                and <= (byte)RegionCommandKind.ShareNumbers);
+                and <= (byte)RegionCommandKind.RangeSteps);
 
     /// <summary>Whether a command belongs to the second set, which stores of earlier releases cannot apply.</summary>
     public static bool NeedsUpgrade(ReadOnlyMemory<byte> command) =>
@@ -193,7 +194,11 @@ internal static class RegionFormat
 
     /// <summary>Whether commands of this kind have steps.</summary>
     public static bool HasSteps(RegionCommandKind kind) =>
-        kind is RegionCommandKind.Steps or RegionCommandKind.PresenceSteps;
+        kind is RegionCommandKind.Steps or RegionCommandKind.PresenceSteps || HasRanges(kind);
+
+    /// <summary>Whether the steps in commands of this kind can have ranges.</summary>
+    public static bool HasRanges(RegionCommandKind kind) =>
+        kind is RegionCommandKind.ViewStep or RegionCommandKind.RangeSteps;
 
     /// <summary>Returns the operations of a write of any kind; null for other bytes.</summary>
     public static List<WriteOperation>? OperationsOf(ReadOnlyMemory<byte> command) =>

@@ -41,4 +41,7 @@ internal enum RegionQueryKind : byte
 
     /// <summary>Another query, which has met an intent before.</summary>
     Repeat = 13,
+
+    /// <summary>A page of the view that a snapshot has frozen.</summary>
+    ScanView = 14,
 }

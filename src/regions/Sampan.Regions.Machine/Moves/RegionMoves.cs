@@ -2,6 +2,7 @@ using Sampan.Base;
 using Sampan.Model;
 using Sampan.Regions.Machine.Backups;
 using Sampan.Regions.Machine.Format;
+using Sampan.Regions.Machine.Ranges;
 using Sampan.Regions.Machine.State;
 using Sampan.Regions.Machine.Transactions;
 using Sampan.Regions.Machine.Writes;
@@ -56,6 +57,11 @@ internal sealed class RegionMoves
         }
 
         state.Move = move with { Chunk = move.Chunk.Copy() };
+        if (range.Without(move.Chunk) is { } kept)
+        {
+            new RangeIntents(_rows).Cut(state, range.StartsWith(move.Chunk) ? kept.Start : move.Chunk.Start);
+        }
+
         return Present(state, RegionStatus.Done);
     }
 
@@ -127,6 +133,11 @@ internal sealed class RegionMoves
         {
             state.SharesKeys |= row.Need.Number is not null;
             state.SharesNumbers |= row.Need is { Kind: RowKind.Check, Number: not null };
+            if (row.Kind == RowKind.Range)
+            {
+                state.BeginRanges();
+            }
+
             _rows.Add(state, row);
         }
 

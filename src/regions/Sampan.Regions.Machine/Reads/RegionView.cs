@@ -171,7 +171,7 @@ internal sealed class RegionView : IDividedAnswer
     private RegionResult Delay(ReadOnlyMemory<byte> key, KeyRange read)
     {
         // If the home of an intent does not answer, the read cannot succeed, so no write needs to wait for it.
-        var met = Intents.Where(intent => read.Contains(intent.Key.Span)).ToList();
+        var met = Intents.Where(intent => intent.Meets(read)).ToList();
         var isBusy = met.Exists(one => one.NeedsReservation) && met.TrueForAll(one => one.DeadlineTicks > TimeTicks);
         return RegionResult.OfDelay(_region, Report, new(key, LastRow, isBusy ? read : null));
     }
@@ -180,7 +180,7 @@ internal sealed class RegionView : IDividedAnswer
     {
         for (var i = 0; i < Intents.Count; i++)
         {
-            if (key.SequenceEqual(Intents[i].Key.Span))
+            if (Intents[i].Covers(key))
             {
                 return true;
             }
@@ -245,9 +245,10 @@ internal sealed class RegionView : IDividedAnswer
         var page = rest is { } cut
             ? served.Within(isBack ? KeyRange.From(cut) : KeyRange.Between(default, cut))
             : served;
-        if (Intents.FirstOrDefault(intent => page.Contains(intent.Key.Span)) is { } met)
+        if (Intents.FirstOrDefault(intent => intent.Meets(page)) is { } met)
         {
-            return Delay(met.Key, page);
+            // A range intent can begin with a key that the caller may not read.
+            return Delay(page.Contains(met.Key.Span) ? met.Key : page.Start, page);
         }
 
         return new RegionResult

@@ -30,6 +30,33 @@ internal sealed class RegionTable
         return position >= 0 && _owners[position].Range.IsBeforeEnd(key) ? _owners[position].Region : null;
     }
 
+    /// <summary>Divides a range that is not empty wherever its owner changes, or becomes unknown.</summary>
+    public List<KeyRange> Cut(KeyRange range)
+    {
+        var parts = new List<KeyRange>(1);
+        var first = Math.Max(CountTo(range.Start.Span) - 1, 0);
+        for (var i = first; i < _owners.Count && range.IsBeforeEnd(_owners[i].Range.Start.Span); i++)
+        {
+            CutAt(_owners[i].Range.Start);
+            if (!_owners[i].Range.IsUnbounded)
+            {
+                CutAt(_owners[i].Range.End);
+            }
+        }
+
+        parts.Add(range);
+        return parts;
+
+        void CutAt(ReadOnlyMemory<byte> key)
+        {
+            if (range.Contains(key.Span) && Find(key.Span) != Find(range.Start.Span))
+            {
+                parts.Add(KeyRange.Between(range.Start, key));
+                range = range.Within(KeyRange.From(key));
+            }
+        }
+    }
+
     /// <summary>Adds a report. One that is not newer than the latest of its region changes nothing.</summary>
     public void Add(in RegionRoute report)
     {

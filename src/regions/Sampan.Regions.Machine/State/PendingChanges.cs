@@ -84,6 +84,44 @@ internal sealed class PendingChanges
         return [.. found.Take(keysMax)];
     }
 
+    /// <summary>Returns the keys of a range with their values, in their order. Nothing may change meanwhile.</summary>
+    public IEnumerable<(ReadOnlyMemory<byte> Key, ReadOnlyMemory<byte> Value)> Scan(KeyRange range)
+    {
+        var changed = new List<byte[]>();
+        foreach (var key in Index().Keys)
+        {
+            if (range.Contains(key))
+            {
+                changed.Add(key);
+            }
+        }
+
+        changed.Sort(new ByteOrder());
+        using var view = _storage.Freeze();
+        using var cursor = view.Scan(range);
+        var hasStored = cursor.Next();
+        foreach (var key in changed)
+        {
+            for (; hasStored && cursor.Key.Span.SequenceCompareTo(key) <= 0; hasStored = cursor.Next())
+            {
+                if (!cursor.Key.Span.SequenceEqual(key))
+                {
+                    yield return (cursor.Key, cursor.Value);
+                }
+            }
+
+            if (_index[key] is { } value)
+            {
+                yield return (key, value);
+            }
+        }
+
+        for (; hasStored; hasStored = cursor.Next())
+        {
+            yield return (cursor.Key, cursor.Value);
+        }
+    }
+
     /// <summary>
     /// Deletes a range by one change. Nothing may be pending before, and the caller writes before it reads again.
     /// </summary>

@@ -76,6 +76,12 @@ internal sealed class RegionState
     /// </summary>
     public bool SharesNumbers { get; set; }
 
+    /// <summary>
+    /// Whether the region has had a step or an intent with a range, which proves that all members know them. Invariant:
+    /// the region then <see cref="SharesKeys"/>.
+    /// </summary>
+    public bool HasRanges { get; private set; }
+
     /// <summary>Describes the region to its callers.</summary>
     public RegionReport Report => new(Range, Version, Revision, LastTarget, Move);
 
@@ -83,13 +89,22 @@ internal sealed class RegionState
     {
         get => (HasPresenceSteps ? RegionTraits.PresenceSteps : RegionTraits.None)
             | (SharesKeys ? RegionTraits.SharedKeys : RegionTraits.None)
-            | (SharesNumbers ? RegionTraits.SharedNumbers : RegionTraits.None);
+            | (SharesNumbers ? RegionTraits.SharedNumbers : RegionTraits.None)
+            | (HasRanges ? RegionTraits.Ranges : RegionTraits.None);
         set
         {
             HasPresenceSteps = value.HasFlag(RegionTraits.PresenceSteps);
             SharesKeys = value.HasFlag(RegionTraits.SharedKeys);
             SharesNumbers = value.HasFlag(RegionTraits.SharedNumbers);
+            HasRanges = value.HasFlag(RegionTraits.Ranges);
         }
+    }
+
+    /// <summary>Sets <see cref="HasRanges"/>. A request that waits for a range needs its own reservation.</summary>
+    public void BeginRanges()
+    {
+        HasRanges = true;
+        SharesKeys = true;
     }
 
     /// <summary>

@@ -15,4 +15,7 @@ internal enum RegionTraits : byte
 
     /// <summary>See <see cref="RegionState.SharesNumbers"/>.</summary>
     SharedNumbers = 4,
+
+    /// <summary>See <see cref="RegionState.HasRanges"/>.</summary>
+    Ranges = 8,
 }

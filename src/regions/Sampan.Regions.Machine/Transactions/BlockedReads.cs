@@ -32,7 +32,7 @@ internal static class BlockedReads
             RegionQueryKind.GetEach => BatchFormat.TryReadKeys(new ByteReader(body)),
             _ => null,
         };
-        List<TransactionRow> rows = keys is null ? [.. table.All] : [];
+        List<TransactionRow> rows = keys is null ? [.. table.All] : [.. table.RangeIntents];
         foreach (var key in keys ?? [])
         {
             rows.AddRange(table.On(key));

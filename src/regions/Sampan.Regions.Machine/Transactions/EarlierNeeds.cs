@@ -50,7 +50,7 @@ internal static class EarlierNeeds
     {
         for (var i = 0; i < all.Length; i++)
         {
-            if (i != position && all[i].Key.Span.SequenceEqual(all[position].Key.Span))
+            if (i != position && !all[i].ReadsRange && all[i].Key.Span.SequenceEqual(all[position].Key.Span))
             {
                 return false;
             }

@@ -1,5 +1,6 @@
 using Sampan.Base;
 using Sampan.Regions.Machine.Format;
+using Sampan.Regions.Machine.Ranges;
 using Sampan.Regions.Machine.State;
 using Sampan.Regions.Machine.Writes;
 
@@ -11,10 +12,14 @@ namespace Sampan.Regions.Machine.Transactions;
 /// reserves its keys. A read, or a write within one region, takes no intents. So it has the start time 0, and comes
 /// first.
 /// </remarks>
-internal sealed class KeyConflicts(TransactionTable table, KeyReservations reservations, SharedAdditions additions)
+internal sealed class KeyConflicts(
+    TransactionTable table, KeyReservations reservations, SharedAdditions additions, RangeIntents ranges)
 {
     // Each addition reads all intents of its key. Without a limit, an overload would make each step slower.
     private const int RowsPerKeyMax = 2048;
+
+    // The ID of the present write; 0 for one within this region. A write does not wait for its own range intents.
+    private UInt128 _write;
 
     /// <summary>The session of the present command. Its next attempt comes in the same session.</summary>
     public ulong Session { get; set; }
@@ -31,6 +36,7 @@ internal sealed class KeyConflicts(TransactionTable table, KeyReservations reser
             return busy;
         }
 
+        _write = 0;
         var single = ListSingleKeys(operations);
         for (var i = 0; i < single.Length; i++)
         {
@@ -58,6 +64,7 @@ internal sealed class KeyConflicts(TransactionTable table, KeyReservations reser
     /// <summary>Returns the refusal of a step that must wait; null if it can be executed.</summary>
     public RegionResult? Admit(RegionState state, TransactionStep step)
     {
+        _write = step.Id;
         var (worst, position) = (RegionStatus.Done, 0);
         for (var i = 0; i < step.Operations.Length; i++)
         {
@@ -86,8 +93,12 @@ internal sealed class KeyConflicts(TransactionTable table, KeyReservations reser
             return status;
         }
 
-        var first = reservations.FindFirst(state, key);
-        var isFull = table.IsFull || (state.SharesKeys && table.On(key).Length >= RowsPerKeyMax);
+        ref readonly var operation = ref step.Operations[position];
+        var first = operation.ReadsRange
+            ? reservations.FindFirst(state, operation.Keys)
+            : reservations.FindFirst(state, key);
+        var rows = operation.ReadsRange ? table.RangeIntents : table.On(key);
+        var isFull = table.IsFull || (state.SharesKeys && rows.Length >= RowsPerKeyMax);
         if ((first > 0 && first < step.StartTicks) || (takesIntent && isFull))
         {
             return RegionStatus.Queued;
@@ -108,8 +119,9 @@ internal sealed class KeyConflicts(TransactionTable table, KeyReservations reser
     private RegionStatus JudgeIntents(
         RegionState state, ReadOnlySpan<WriteOperation> operations, int position, long startTicks)
     {
-        var (key, status) = (operations[position].Key, RegionStatus.Done);
-        if (table.FindIntent(key) is null)
+        var key = operations[position].Key;
+        var status = ranges.Judge(state, operations[position], _write, startTicks);
+        if (status == RegionStatus.Yield || operations[position].ReadsRange || table.FindIntent(key) is null)
         {
             return status;
         }
@@ -140,14 +152,19 @@ internal sealed class KeyConflicts(TransactionTable table, KeyReservations reser
         for (var i = 0; i < operations.Length; i++)
         {
             ref readonly var operation = ref operations[i];
+            if (operation.ReadsRange && ranges.IsHopeless(state, operation))
+            {
+                continue;
+            }
+
             var id = IdOf(state, operation, startTicks);
             var mayShare = state.SharesKeys && reservations.Find(operation.Key, id) is null
-                && (operation is { Kind: OperationKind.Add, IsNumeric: true }
+                && (operation is { Kind: OperationKind.Add, IsNumeric: true } or { ReadsRange: true }
                     || (operation.Kind == OperationKind.Check && !table.On(operation.Key).IsEmpty));
             if (!mayShare || JudgeIntents(state, operations, i, startTicks) != RegionStatus.Done)
             {
-                var isRange = operation.Kind == OperationKind.DeleteRange;
-                reservations.Reserve(state, operation.Key, id, startTicks, isRange ? [operation.Operand] : []);
+                ReadOnlyMemory<byte>[] end = operation.HasRange ? [operation.Operand] : [];
+                reservations.Reserve(state, operation.Key, id, startTicks, end);
             }
         }
     }
@@ -171,7 +188,7 @@ internal sealed class KeyConflicts(TransactionTable table, KeyReservations reser
 
     // Equal operations of one client can stand in for each other.
     private UInt128 IdOf(RegionState state, in WriteOperation operation, long startTicks) => startTicks > 0
-        ? KeyReservations.IdOf(state, session: 0, (ulong)startTicks)
+        ? KeyReservations.IdOf(state, session: operation.ReadsRange ? 1UL : 0, (ulong)startTicks)
         : KeyReservations.IdOf(
             state,
             Session,

@@ -38,7 +38,7 @@ internal readonly record struct KeyNeed(RowKind Kind, Addition? Number = null)
                 return Exclusive;
             }
 
-            if (!operation.Key.Span.SequenceEqual(key))
+            if (operation.ReadsRange || !operation.Key.Span.SequenceEqual(key))
             {
                 continue;
             }

@@ -58,12 +58,12 @@ internal sealed class KeyReservations(TransactionTable table)
         long? first = null;
         foreach (var row in table.Ranges)
         {
-            first = row.DeadlineTicks > state.TimeTicks && row.Range?.Contains(key.Span) == true ? 0 : first;
+            first = row.Covers(key.Span) ? Earlier(state, first, row) : first;
         }
 
         foreach (var row in table.ReservationsOf(key))
         {
-            first = row.DeadlineTicks > state.TimeTicks && !(first <= row.StartTicks) ? row.StartTicks : first;
+            first = Earlier(state, first, row);
         }
 
         // If the home of an intent does not answer, the request cannot succeed, so other additions need not wait.
@@ -71,6 +71,18 @@ internal sealed class KeyReservations(TransactionTable table)
             && oldest.DeadlineTicks <= state.TimeTicks
                 ? null
                 : first;
+    }
+
+    /// <summary>The same for any key of a range.</summary>
+    public long? FindFirst(RegionState state, in KeyRange range)
+    {
+        long? first = null;
+        foreach (var row in table.Within(range))
+        {
+            first = row.Kind == RowKind.Reservation ? Earlier(state, first, row) : first;
+        }
+
+        return first;
     }
 
     /// <summary>Finds the reservation of a request, even if it has expired.</summary>
@@ -114,6 +126,9 @@ internal sealed class KeyReservations(TransactionTable table)
             table.Remove(row);
         }
     }
+
+    private static long? Earlier(RegionState state, long? first, TransactionRow row) =>
+        row.DeadlineTicks > state.TimeTicks && !(first <= row.StartTicks) ? row.StartTicks : first;
 
     private void Add(RegionState state, Key key, UInt128 id, long startTicks, long ticks, Key[] end) =>
         table.Add(state, new TransactionRow(RowKind.Reservation, id, key)

@@ -1,5 +1,6 @@
 using Sampan.Base;
 using Sampan.Regions.Machine.Format;
+using Sampan.Regions.Machine.Ranges;
 using Sampan.Regions.Machine.State;
 using Sampan.Regions.Machine.Writes;
 
@@ -18,10 +19,18 @@ namespace Sampan.Regions.Machine.Transactions;
 /// </list>
 /// </remarks>
 internal sealed class RegionTransactions(
-    TransactionTable table, KeyConflicts conflicts, SharedAdditions additions, KeyWriter writer)
+    TransactionTable table,
+    KeyConflicts conflicts,
+    SharedAdditions additions,
+    KeyWriter writer,
+    RangeIntents ranges,
+    RangeViews views)
 {
     /// <summary>The time from a prepare to the deadline of its write.</summary>
     public const long LifeTicks = 5 * TimeSpan.TicksPerSecond;
+
+    // Bytes that a check only reads cost less than bytes that are stored or returned.
+    private const int ScansPerResult = 4;
 
     private static readonly RegionResult _done = new() { Status = RegionStatus.Done };
     private static readonly RegionResult _invalid = new() { Status = RegionStatus.Invalid };
@@ -36,14 +45,20 @@ internal sealed class RegionTransactions(
 
         state.LastRow = Math.Max(state.LastRow, 1);
         state.HasPresenceSteps |= kind == RegionCommandKind.PresenceSteps;
+        if (RegionFormat.HasRanges(kind))
+        {
+            state.BeginRanges();
+        }
+
         var results = new List<FoundKey>(steps.Length);
         for (var bytes = 0L; results.Count < steps.Length && bytes < RegionLimits.PageBytes;)
         {
             var step = steps[results.Count];
             var revision = state.Revision;
             writer.Bytes = 0;
+            writer.Ranges.ScannedBytes = 0;
             results.Add(new FoundKey(default, 0, (FindRefusal(state, step) ?? Run(state, step)).Encode()));
-            bytes += results[^1].Value.Length + writer.Bytes;
+            bytes += results[^1].Value.Length + writer.Bytes + (writer.Ranges.ScannedBytes / ScansPerResult);
             Invariant.Holds(MayChangeKeys(step) ? state.Revision >= revision : state.Revision == revision);
         }
 
@@ -64,7 +79,7 @@ internal sealed class RegionTransactions(
 
         var report = state.Report;
         var isServed = step.Kind is TransactionStepKind.Write or TransactionStepKind.Prepare
-            or TransactionStepKind.Resolve || report.Serves(step.Home.Span);
+            or TransactionStepKind.Resolve || step.IsOfView || report.Serves(step.Home.Span);
         for (var i = 0; step.Kind == TransactionStepKind.Resolve && i < step.Keys.Count; i++)
         {
             isServed &= report.Serves(step.Keys[i].Span);
@@ -84,8 +99,23 @@ internal sealed class RegionTransactions(
             FindAbort(state, step) ?? conflicts.Admit(state, step) ?? writer.Plan(state, step.Operations, []),
         TransactionStepKind.Resolve => Resolve(state, step),
         TransactionStepKind.Ask => Ask(state, step),
-        _ => Forget(state, step),
+        TransactionStepKind.Forget => Forget(state, step),
+        _ => KeepOrRelease(state, step),
     };
+
+    private RegionResult KeepOrRelease(RegionState state, TransactionStep step)
+    {
+        if (step.Kind == TransactionStepKind.RenewView)
+        {
+            views.Renew(step.Id, state.TimeTicks);
+        }
+        else
+        {
+            views.Release(step.Id);
+        }
+
+        return _done;
+    }
 
     // After a failure, the keys get intents too, so that the caller finds the first operation that fails at one moment.
     private RegionResult Prepare(RegionState state, TransactionStep step)
@@ -95,6 +125,12 @@ internal sealed class RegionTransactions(
         var deadline = Math.Max(state.TimeTicks, step.DeadlineTicks) + LifeTicks;
         foreach (var (position, change) in changes.Index())
         {
+            if (change.Kind == RowKind.Range)
+            {
+                ranges.Add(state, step, position, deadline, change.PreviousExpiresTicks);
+                continue;
+            }
+
             var hasFailed = result.Status != RegionStatus.Done;
             var need = additions.Plan(state, step.Operations, position, hasFailed ? result.Failed : null)
                 ?? new KeyNeed(hasFailed ? RowKind.Check : change.Kind);
@@ -151,7 +187,7 @@ internal sealed class RegionTransactions(
         Invariant.Holds(step.DeadlineTicks > Math.Max(state.TimeTicks, state.FenceTicks));
         for (var i = 0; i < step.Operations.Length; i++)
         {
-            if (table.FindIntent(step.Operations[i].Key) is not null)
+            if (!step.Operations[i].ReadsRange && table.FindIntent(step.Operations[i].Key) is not null)
             {
                 AssertNoConflict(step.Operations[i].Key, additions.FindNeed(state, step.Operations, i));
             }
@@ -183,7 +219,9 @@ internal sealed class RegionTransactions(
             }
         }
 
-        return _done;
+        return ranges.Resolve(step) is [_, ..] following
+            ? new RegionResult { Status = RegionStatus.Done, Found = following }
+            : _done;
     }
 
     private void Apply(RegionState state, TransactionRow intent, ulong revision)

@@ -23,4 +23,7 @@ internal enum RowKind : byte
 
     /// <summary>An intent: an <see cref="Addition"/>. Several writes can have this intent for one key.</summary>
     Add = 7,
+
+    /// <summary>An intent: the write depends on a range that begins with the key. Writes can share it.</summary>
+    Range = 8,
 }

@@ -1,5 +1,6 @@
 using Sampan.Base;
 using Sampan.Regions.Machine.Format;
+using Sampan.Regions.Machine.Moves;
 
 namespace Sampan.Regions.Machine.Transactions;
 
@@ -44,7 +45,7 @@ internal sealed class TransactionRow(RowKind kind, UInt128 id, ReadOnlyMemory<by
     /// <summary>The revision of a committed write.</summary>
     public ulong Revision { get; init; }
 
-    /// <summary>The keys that a committed write changes in other regions, or the end of a reserved range.</summary>
+    /// <summary>The keys that a committed write changes in other regions, or the end of a range.</summary>
     public IReadOnlyList<ReadOnlyMemory<byte>> Keys { get; init; } = [];
 
     /// <summary>The encoded row, if it comes from <see cref="TryDecode"/>.</summary>
@@ -59,8 +60,8 @@ internal sealed class TransactionRow(RowKind kind, UInt128 id, ReadOnlyMemory<by
     /// <summary>Whether a read of the key must wait until the key has no intent at all.</summary>
     public bool NeedsReservation => Kind == RowKind.Add && IsOvertaken;
 
-    /// <summary>The keys of a reservation that has a range; otherwise null.</summary>
-    public KeyRange? Range => Kind != RowKind.Reservation || Keys is not [var end] ? null
+    /// <summary>The keys of a reservation or an intent that has a range; otherwise null.</summary>
+    public KeyRange? Range => Kind is not (RowKind.Reservation or RowKind.Range) || Keys is not [var end] ? null
         : end.IsEmpty ? KeyRange.From(Key)
         : KeyRange.Between(Key, end);
 
@@ -76,6 +77,12 @@ internal sealed class TransactionRow(RowKind kind, UInt128 id, ReadOnlyMemory<by
     /// </summary>
     public bool DelaysExpiry(long timeTicks) =>
         PreviousExpiresTicks != 0 && (HasMoved || PreviousExpiresTicks <= timeTicks);
+
+    /// <summary>Whether it concerns a key.</summary>
+    public bool Covers(ReadOnlySpan<byte> other) => Range?.Contains(other) ?? other.SequenceEqual(Key.Span);
+
+    /// <summary>Whether it concerns any key of a range.</summary>
+    public bool Meets(in KeyRange range) => Range?.Overlaps(range) ?? range.Contains(Key.Span);
 
     /// <summary>Encodes it with a new number. A row that already has one comes from another region.</summary>
     public byte[] Encode(ulong number)
@@ -114,6 +121,7 @@ internal sealed class TransactionRow(RowKind kind, UInt128 id, ReadOnlyMemory<by
         };
         var hasNumber = row.Kind is RowKind.Add or RowKind.Check && !row.Value.IsEmpty;
         row.Need = new(row.Kind, hasNumber ? Addition.Decode(row.Value) : null);
-        return reader.IsComplete && row.Kind is >= RowKind.Put and <= RowKind.Add ? row : null;
+        var isKnown = row.Kind is >= RowKind.Put and <= RowKind.Add || row is { Kind: RowKind.Range, Keys: [_] };
+        return reader.IsComplete && isKnown ? row : null;
     }
 }

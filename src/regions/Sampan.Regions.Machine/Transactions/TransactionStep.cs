@@ -43,13 +43,21 @@ internal sealed class TransactionStep(TransactionStepKind kind, UInt128 id)
     {
         TransactionStepKind.Resolve => Keys[0],
         TransactionStepKind.Ask or TransactionStepKind.Forget => Home,
-        _ => Operations[0].Key,
+        _ => IsOfView ? default : Operations[0].Key,
     };
 
+    /// <summary>Whether it only concerns the views of a snapshot, and no key.</summary>
+    public bool IsOfView => Kind is TransactionStepKind.RenewView or TransactionStepKind.ReleaseView;
+
     /// <summary>The oldest kind of command that can carry it.</summary>
-    public RegionCommandKind Command => Array.Exists(Operations, static operation => operation.NeedsPresence)
-        ? RegionCommandKind.PresenceSteps
-        : RegionCommandKind.Steps;
+    public RegionCommandKind Command => Operations switch
+    {
+        _ when IsOfView => RegionCommandKind.ViewStep,
+        [{ Kind: OperationKind.FreezeRange }, ..] => RegionCommandKind.ViewStep,
+        var all when Array.Exists(all, static operation => operation.ReadsRange) => RegionCommandKind.RangeSteps,
+        var all when Array.Exists(all, static operation => operation.NeedsPresence) => RegionCommandKind.PresenceSteps,
+        _ => RegionCommandKind.Steps,
+    };
 
     /// <summary>Encodes it as an item of a batch.</summary>
     public ReadOnlyMemory<byte> Encode()
@@ -94,7 +102,9 @@ internal sealed class TransactionStep(TransactionStepKind kind, UInt128 id)
             steps[i] = step;
         }
 
-        return reader.IsComplete && steps.Length > 0 ? steps : null;
+        // A view is frozen from the storage, so no earlier step of its command may have changed a key.
+        var stepsMax = command == RegionCommandKind.ViewStep ? 1 : RegionLimits.OperationsMax;
+        return reader.IsComplete && steps.Length > 0 && steps.Length <= stepsMax ? steps : null;
     }
 
     /// <summary>Decodes the first step in the body of a command; null if it cannot be read.</summary>
@@ -126,7 +136,8 @@ internal sealed class TransactionStep(TransactionStepKind kind, UInt128 id)
             }
         }
 
-        return !reader.IsDamaged && step.IsValid() ? step : null;
+        var isKnown = !step.IsOfView || command == RegionCommandKind.ViewStep;
+        return !reader.IsDamaged && isKnown && step.IsValid() ? step : null;
     }
 
     private bool IsValid() => StartTicks >= 0 && DeadlineTicks >= 0 && Bytes >= 0
@@ -138,6 +149,7 @@ internal sealed class TransactionStep(TransactionStepKind kind, UInt128 id)
             TransactionStepKind.Decide or TransactionStepKind.Probe => Operations.Length > 0 && Id != 0,
             TransactionStepKind.Resolve => Keys.Count > 0,
             TransactionStepKind.Ask or TransactionStepKind.Forget => true,
+            TransactionStepKind.RenewView or TransactionStepKind.ReleaseView => Operations.Length == 0,
             _ => false,
         };
 }

@@ -23,4 +23,10 @@ internal enum TransactionStepKind : byte
 
     /// <summary>Deletes the record. The sender has resolved all intents of a committed write.</summary>
     Forget = 7,
+
+    /// <summary>Keeps the views of the snapshot with this ID longer.</summary>
+    RenewView = 8,
+
+    /// <summary>Frees the views of the snapshot with this ID.</summary>
+    ReleaseView = 9,
 }

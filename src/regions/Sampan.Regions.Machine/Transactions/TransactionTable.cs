@@ -22,10 +22,11 @@ internal sealed class TransactionTable(RegionKeys keys, PendingChanges pending)
     // Each change stores a whole block again, so a larger row gets a block of its own.
     private const int SharedBytesMax = 1024;
 
-    // Invariant: each row is in its block, which is sorted and not empty, and in one of the two indexes.
+    // Invariant: each row is in its block, which is sorted and not empty, and in one of the three indexes.
     private readonly SortedList<ulong, List<TransactionRow>> _blocks = [];
     private readonly Dictionary<ReadOnlyMemory<byte>, List<TransactionRow>> _byKey = new(new ByteEquality());
     private readonly Dictionary<UInt128, TransactionRow> _records = [];
+    private readonly List<TransactionRow> _rangeIntents = [];
 
     // These are also in the index of keys, by their first key.
     private readonly List<TransactionRow> _ranges = [];
@@ -41,10 +42,13 @@ internal sealed class TransactionTable(RegionKeys keys, PendingChanges pending)
     public ulong Oldest => _blocks.Count == 0 ? 0 : _blocks.GetValueAtIndex(0)[0].Number;
 
     /// <summary>Whether any key has an intent or a reservation.</summary>
-    public bool HasKeys => _byKey.Count > 0;
+    public bool HasKeys => _byKey.Count > 0 || _rangeIntents.Count > 0;
 
     /// <summary>The reservations of ranges. They are valid until the next change.</summary>
     public ReadOnlySpan<TransactionRow> Ranges => CollectionsMarshal.AsSpan(_ranges);
+
+    /// <summary>The intents of ranges. They are valid until the next change.</summary>
+    public ReadOnlySpan<TransactionRow> RangeIntents => CollectionsMarshal.AsSpan(_rangeIntents);
 
     /// <summary>Whether new intents must wait for memory.</summary>
     public bool IsFull => _bytes >= BytesMax;
@@ -56,6 +60,7 @@ internal sealed class TransactionTable(RegionKeys keys, PendingChanges pending)
         _byKey.Clear();
         _records.Clear();
         _ranges.Clear();
+        _rangeIntents.Clear();
         _bytes = 0;
         using var view = state.LastRow == 0 ? null : storage.Freeze();
         using var cursor = view?.Scan(keys.AllRows);
@@ -68,6 +73,24 @@ internal sealed class TransactionTable(RegionKeys keys, PendingChanges pending)
     /// <summary>Returns the reservations of a key, and then its intents. The next change invalidates them.</summary>
     public ReadOnlySpan<TransactionRow> On(ReadOnlyMemory<byte> key) =>
         CollectionsMarshal.AsSpan(_byKey.GetValueOrDefault(key));
+
+    /// <summary>Returns the intents and reservations that concern any key of a range.</summary>
+    public ReadOnlySpan<TransactionRow> Within(in KeyRange range)
+    {
+        List<TransactionRow>? found = null;
+        for (var i = 0; i < _blocks.Count; i++)
+        {
+            foreach (var row in _blocks.GetValueAtIndex(i))
+            {
+                if (!row.IsRecord && row.Meets(range))
+                {
+                    (found ??= []).Add(row);
+                }
+            }
+        }
+
+        return CollectionsMarshal.AsSpan(found);
+    }
 
     /// <summary>Returns the oldest intent of a key.</summary>
     public TransactionRow? FindIntent(ReadOnlyMemory<byte> key) =>
@@ -137,6 +160,10 @@ internal sealed class TransactionTable(RegionKeys keys, PendingChanges pending)
         if (row.IsRecord)
         {
             _records.Remove(row.Id);
+        }
+        else if (row.Kind == RowKind.Range)
+        {
+            _rangeIntents.Remove(row);
         }
         else
         {
@@ -208,13 +235,17 @@ internal sealed class TransactionTable(RegionKeys keys, PendingChanges pending)
         {
             _records.Add(row.Id, row);
         }
+        else if (row.Kind == RowKind.Range)
+        {
+            _rangeIntents.Add(row);
+        }
         else
         {
             var rows = CollectionsMarshal.GetValueRefOrAddDefault(_byKey, row.Key, out _) ??= new(1);
             rows.Insert(row.Kind == RowKind.Reservation ? 0 : rows.Count, row);
         }
 
-        if (row.Range is not null)
+        if (row is { Kind: RowKind.Reservation, Range: not null })
         {
             _ranges.Add(row);
         }

@@ -2,6 +2,7 @@ using System.Runtime.InteropServices;
 using Sampan.Base;
 using Sampan.Model;
 using Sampan.Regions.Machine.Format;
+using Sampan.Regions.Machine.Ranges;
 using Sampan.Regions.Machine.State;
 using Sampan.Regions.Machine.Transactions;
 
@@ -26,6 +27,9 @@ internal sealed class KeyWriter
     public KeyWriter(
         GroupId region, RegionKeys keys, PendingChanges pending, KeyExpiry expiry, KeyConflicts conflicts) =>
         (_region, _keys, _pending, _expiry, _conflicts) = (region, keys, pending, expiry, conflicts);
+
+    /// <summary>Executes the operations that read a range.</summary>
+    public required RangeReads Ranges { get; init; }
 
     /// <summary>How many bytes the latest write has stored and returned. The caller can reset it.</summary>
     public long Bytes { get; set; }
@@ -139,7 +143,9 @@ internal sealed class KeyWriter
         FoundKey previous = default;
         foreach (ref readonly var operation in operations)
         {
-            var status = Run(state, operation, revision, planned, out previous);
+            var status = operation.ReadsRange
+                ? Ranges.Run(state, operation, planned, out previous)
+                : Run(state, operation, revision, planned, out previous);
             if (status != RegionStatus.Done)
             {
                 _pending.Undo();

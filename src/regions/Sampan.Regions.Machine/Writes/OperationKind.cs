@@ -23,4 +23,10 @@ internal enum OperationKind : byte
 
     /// <summary>Changes nothing, but can have a condition and return the value.</summary>
     Check = 6,
+
+    /// <summary>Changes nothing, and fails unless a range has certain keys and revisions.</summary>
+    CheckRange = 7,
+
+    /// <summary>Changes nothing, and freezes a view of a range for a snapshot.</summary>
+    FreezeRange = 8,
 }

@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using Sampan.Base;
 using Sampan.Regions.Machine.Format;
+using Sampan.Regions.Machine.Ranges;
 using Sampan.Regions.Machine.State;
 
 namespace Sampan.Regions.Machine.Writes;
@@ -9,6 +10,7 @@ namespace Sampan.Regions.Machine.Writes;
 internal readonly record struct WriteOperation
 {
     private const int PreviousFlag = 1, LifeFlag = 2, KeepFlag = 4;
+    private const int IdBytes = 16;
 
     private WriteOperation(OperationKind kind, ReadOnlyMemory<byte> key, ReadOnlyMemory<byte> operand) =>
         (Kind, Key, Operand) = (kind, key, operand);
@@ -25,10 +27,10 @@ internal readonly record struct WriteOperation
     /// <summary>What must be true before.</summary>
     public ConditionKind Condition { get; private init; }
 
-    /// <summary>The revision or the number of the condition.</summary>
+    /// <summary>The revision or the number of the condition, or the number of keys in a checked range.</summary>
     public ulong Revision { get; private init; }
 
-    /// <summary>The value of the condition.</summary>
+    /// <summary>The value of the condition, the digest of a checked range, or the ID of a snapshot.</summary>
     public ReadOnlyMemory<byte> Value { get; private init; }
 
     /// <summary>Whether the result has the value before the operation.</summary>
@@ -41,7 +43,16 @@ internal readonly record struct WriteOperation
     public bool KeepsExpiry { get; init; }
 
     /// <summary>Whether only a <see cref="RegionCommandKind.Steps"/> command can carry it.</summary>
-    public bool NeedsStep => KeepsExpiry || Kind == OperationKind.Check || Condition > ConditionKind.Value;
+    public bool NeedsStep => KeepsExpiry || !IsChange || Condition > ConditionKind.Value;
+
+    /// <summary>Whether it can change keys.</summary>
+    public bool IsChange => Kind != OperationKind.Check && !ReadsRange;
+
+    /// <summary>Whether it checks or freezes a range.</summary>
+    public bool ReadsRange => Kind is OperationKind.CheckRange or OperationKind.FreezeRange;
+
+    /// <summary>Whether its operand is the end of a range.</summary>
+    public bool HasRange => Kind == OperationKind.DeleteRange || ReadsRange;
 
     /// <summary>Whether only a <see cref="RegionCommandKind.PresenceSteps"/> command can carry it.</summary>
     public bool NeedsPresence => Condition >= ConditionKind.Present;
@@ -65,8 +76,8 @@ internal readonly record struct WriteOperation
     /// <summary>The number of an addition.</summary>
     public long Number => BinaryPrimitives.ReadInt64LittleEndian(Operand.Span);
 
-    /// <summary>The keys that the operation can change.</summary>
-    public KeyRange Keys => Kind != OperationKind.DeleteRange ? KeyRange.Of(Key.Span)
+    /// <summary>The keys that the operation reads or changes.</summary>
+    public KeyRange Keys => !HasRange ? KeyRange.Of(Key.Span)
         : Operand.IsEmpty ? KeyRange.From(Key)
         : KeyRange.Between(Key, Operand);
 
@@ -95,6 +106,18 @@ internal readonly record struct WriteOperation
 
     /// <summary>Leaves a key as it is.</summary>
     public static WriteOperation Check(ReadOnlyMemory<byte> key) => new(OperationKind.Check, key, default);
+
+    /// <summary>Requires that a range has this number of keys, with this <see cref="RangeDigest"/>.</summary>
+    public static WriteOperation CheckRange(in KeyRange range, ulong count, ReadOnlyMemory<byte> digest) =>
+        OfRange(OperationKind.CheckRange, range) with { Revision = count, Value = digest };
+
+    /// <summary>Freezes a view of a range for the snapshot with this ID.</summary>
+    public static WriteOperation FreezeRange(in KeyRange range, UInt128 snapshot)
+    {
+        var id = new ByteWriter(IdBytes);
+        id.UInt128(snapshot);
+        return OfRange(OperationKind.FreezeRange, range) with { Value = id.Finish() };
+    }
 
     /// <summary>The same, if the key is at least or at most a number.</summary>
     public WriteOperation IfNumber(ConditionKind bound, long number) =>
@@ -127,7 +150,7 @@ internal readonly record struct WriteOperation
 
     /// <summary>Whether a region serves all of its <see cref="Keys"/>.</summary>
     public bool IsServedBy(in RegionReport region) =>
-        Kind == OperationKind.DeleteRange ? region.Serves(Keys) : region.Serves(Key.Span);
+        HasRange ? region.Serves(Keys) : region.Serves(Key.Span);
 
     /// <summary>Encodes it.</summary>
     public void WriteTo(ByteWriter writer)
@@ -184,7 +207,9 @@ internal readonly record struct WriteOperation
             LifeMilliseconds = hasFlags && (flags & LifeFlag) != 0 ? unchecked((long)reader.UInt64()) : 0,
         };
         return operation.IsValid() && (isStep ? kind != OperationKind.DeleteRange : !operation.NeedsStep)
-            && (!operation.NeedsPresence || command == RegionCommandKind.PresenceSteps);
+            && (!operation.NeedsPresence || command >= RegionCommandKind.PresenceSteps)
+            && (kind != OperationKind.CheckRange || command >= RegionCommandKind.RangeSteps)
+            && (kind == OperationKind.FreezeRange) == (command == RegionCommandKind.ViewStep);
     }
 
     /// <summary>Returns the key of the first operation of a write.</summary>
@@ -200,6 +225,12 @@ internal readonly record struct WriteOperation
         return reader.Bytes();
     }
 
+    private static WriteOperation OfRange(OperationKind kind, in KeyRange range) =>
+        new(kind, range.Start, range.IsUnbounded ? default : range.End);
+
+    private bool IsValidRead(int valueBytes) => !Keys.IsEmpty && Operand.Length <= RegionLimits.KeyBytesMax + 1
+        && Value.Length == valueBytes && Condition == ConditionKind.None;
+
     private bool IsValid() =>
         Condition is >= ConditionKind.None and <= ConditionKind.PresentAtMost
         && LifeMilliseconds is >= 0 and <= RegionLimits.LifeMillisecondsMax
@@ -209,6 +240,8 @@ internal readonly record struct WriteOperation
             OperationKind.Add => Operand.Length == 8,
             OperationKind.Delete or OperationKind.Check => Operand.IsEmpty,
             OperationKind.DeleteRange => !Keys.IsEmpty,
+            OperationKind.CheckRange => IsValidRead(RangeDigest.SizeBytes),
+            OperationKind.FreezeRange => IsValidRead(IdBytes),
             _ => false,
         };
 }

@@ -57,6 +57,11 @@ internal sealed class RegionChannel(GroupId group, StoreHost host) : IGroupChann
             {
                 await _store.Presence.EnsureAsync(host).WaitAsync(cancellation).ConfigureAwait(false);
             }
+
+            if (RegionFormat.HasRanges(kind))
+            {
+                await _store.Ranges.EnsureAsync(host).WaitAsync(cancellation).ConfigureAwait(false);
+            }
         }
 
         if (group == RegionNumber.Placement && SetsInheritingRule(command.Span)

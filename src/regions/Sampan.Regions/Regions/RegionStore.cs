@@ -56,6 +56,7 @@ internal sealed class RegionStore : IDisposable
         Presence = new TransactionUpgrade(Replicas, Machines, Feature.IfPresent, region => region.HasPresenceSteps);
         Sharing = new TransactionUpgrade(Replicas, Machines, Feature.SharedKeys, region => region.SharesKeys);
         Numbers = new TransactionUpgrade(Replicas, Machines, Feature.SharedNumbers, region => region.SharesNumbers);
+        Ranges = new TransactionUpgrade(Replicas, Machines, Feature.Ranges, region => region.HasRanges);
         Upgrade = new RegionUpgrade(Replicas);
     }
 
@@ -100,6 +101,9 @@ internal sealed class RegionStore : IDisposable
 
     /// <summary>Knows whether all stores let all numeric operations share a key.</summary>
     public TransactionUpgrade Numbers { get; }
+
+    /// <summary>Knows whether all stores can check and freeze ranges.</summary>
+    public TransactionUpgrade Ranges { get; }
 
     /// <summary>Completes the writes of callers that have crashed; null before the store runs.</summary>
     public AbandonedWrites? Abandoned { get; private set; }

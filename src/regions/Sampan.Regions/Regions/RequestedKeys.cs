@@ -2,6 +2,7 @@ using Sampan.Base;
 using Sampan.Model;
 using Sampan.Placement;
 using Sampan.Regions.Machine.Format;
+using Sampan.Regions.Machine.Ranges;
 using Sampan.Regions.Machine.Transactions;
 using Sampan.Regions.Machine.Writes;
 using Sampan.Sessions;
@@ -62,6 +63,7 @@ internal readonly record struct RequestedKeys(KeyRange Keys, bool IsWrite)
                     ?.Select(key => new RequestedKeys(KeyRange.Of(key.Span), IsWrite: false)).ToArray(),
                 RegionQueryKind.Scan or RegionQueryKind.ScanBack or RegionQueryKind.ScanKeys or RegionQueryKind.Count =>
                     [new(RangeOf(body.Bytes(), body.Bytes()), IsWrite: false)],
+                RegionQueryKind.ScanView when RangeViews.RangeOf(body) is { } keys => [new(keys, IsWrite: false)],
                 RegionQueryKind.Describe => [],
                 _ => null,
             };
@@ -92,7 +94,7 @@ internal readonly record struct RequestedKeys(KeyRange Keys, bool IsWrite)
         var keys = new List<RequestedKeys>();
         foreach (var write in writes)
         {
-            keys.Add(new RequestedKeys(write.Keys, IsWrite: write.Kind != OperationKind.Check));
+            keys.Add(new RequestedKeys(write.Keys, write.IsChange));
             if (write.ReturnsPrevious || write.Condition != ConditionKind.None)
             {
                 keys.Add(new RequestedKeys(KeyRange.Of(write.Key.Span), IsWrite: false));

@@ -94,8 +94,8 @@ internal sealed class RegionChecker
             case RegionCommandKind.Write or RegionCommandKind.WriteEach or RegionCommandKind.WriteExpiring:
                 Written(id, region, position, command.Payload, result);
                 break;
-            case RegionCommandKind.Steps or RegionCommandKind.PresenceSteps
-                when _executed.Add((id, position.Session, position.Sequence)):
+            case var steps when RegionFormat.HasSteps(steps)
+                && _executed.Add((id, position.Session, position.Sequence)):
                 Stepped(id, region, command, result);
                 break;
             case RegionCommandKind.ReserveForRead when result.Status == RegionStatus.Done:

@@ -45,9 +45,9 @@ internal sealed class SimulatedRegion : IPartMachine
     /// <summary>What needs a command after some time.</summary>
     public RegionDeadlines Deadlines => _machine.Deadlines;
 
-    /// <summary>Only some replicas of a region have the view of a backup.</summary>
+    /// <summary>Only some replicas of a region have the view of a backup or a snapshot.</summary>
     public bool IsCompared(ReadOnlyMemory<byte> query) =>
-        RegionFormat.SplitQuery(query).Kind != RegionQueryKind.ScanBackup;
+        RegionFormat.SplitQuery(query).Kind is not (RegionQueryKind.ScanBackup or RegionQueryKind.ScanView);
 
     /// <inheritdoc/>
     public int Apply(ApplyContext context, ReadOnlySpan<Command> commands)

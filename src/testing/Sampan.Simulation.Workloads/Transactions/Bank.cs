@@ -17,13 +17,23 @@ internal sealed class Bank(RegionHistory history)
     // A chunk with all lists and their intents must fit into an entry.
     private const int ElementsMax = 600;
 
+    private const int MarksPerList = 8;
+
     private readonly List<Entry> _entries = [];
+    private readonly List<string> _leases = [];
+    private readonly List<string> _freeMarks = [.. Marks];
 
     /// <summary>The keys of the accounts, which lie between those of the lists.</summary>
     public static IReadOnlyList<string> Accounts { get; } = [.. ClientKeys.Registers.Select(key => key + "$")];
 
     /// <summary>The keys of the lists.</summary>
     public static IReadOnlyList<string> Lists => ClientKeys.All;
+
+    /// <summary>
+    /// Lists that get one element at most, and that only scans read. So each write inserts a key into a range.
+    /// </summary>
+    public static IReadOnlyList<string> Marks { get; } =
+        [.. from list in ClientKeys.All from number in Enumerable.Range(0, MarksPerList) select $"{list}+{number}"];
 
     /// <summary>The calls, for the check of strict serializability (I-105).</summary>
     public History<Transaction, Transaction> Calls => history.Lists;
@@ -53,20 +63,39 @@ internal sealed class Bank(RegionHistory history)
         var call = Calls.Invoke(history.NextProcess(), new Transaction(
             reads.Select(key => TransactionStep.ReadList(key, elements: null))
                 .Concat(appends.Select(key => TransactionStep.Append(key, number)))));
-        _entries.AddRange(appends.Length > 0 ? [new Entry(call, appends, transfer)] : []);
+        string[] lists = [.. appends.Where(key => !IsMark(key))];
+        _entries.AddRange(lists.Length > 0 ? [new Entry(call, lists, transfer)] : []);
         return call;
     }
+
+    /// <summary>Returns a mark behind a list that no call has used yet; none if all are used.</summary>
+    public string[] TakeMark(string list)
+    {
+        string[] taken = [.. _freeMarks.Where(mark => mark.StartsWith(list, StringComparison.Ordinal)).Take(1)];
+        _freeMarks.RemoveAll(taken.Contains);
+        return taken;
+    }
+
+    /// <summary>Returns the lists, marks and recent leases in a range. An empty end means all following keys.</summary>
+    public string[] ListBetween(string from, string to) =>
+    [
+        .. Lists.Concat(Marks).Concat(_leases.TakeLast(MarksPerList)).Where(key =>
+            string.CompareOrdinal(key, from) >= 0 && (to.Length == 0 || string.CompareOrdinal(key, to) < 0)),
+    ];
 
     /// <summary>
     /// Records a key with a time to live. For the checker, it is an empty list, to which its expiry appends.
     /// </summary>
-    public void BeginLease(string key) =>
+    public void BeginLease(string key)
+    {
+        _leases.Add(key);
         Calls.Invoke(history.NextProcess(), new Transaction(TransactionStep.Append(key, 0)));
+    }
 
     /// <summary>Records the success of a call, with the values that it has read.</summary>
     public void Complete(OperationId call, Func<string, string?> valueOf) => Calls.Complete(call, new Transaction(
         Calls[call].Input.Steps.Select(step => step.Action == TransactionAction.Append ? step
-            : Lists.Contains(step.Key, StringComparer.Ordinal)
+            : Lists.Contains(step.Key, StringComparer.Ordinal) || IsMark(step.Key)
                 ? TransactionStep.ReadList(step.Key, ElementsOf(valueOf(step.Key)))
             : TransactionStep.ReadList(step.Key, valueOf(step.Key) is null ? [0] : []))));
 
@@ -99,6 +128,8 @@ internal sealed class Bank(RegionHistory history)
             }
         }
     }
+
+    private static bool IsMark(string key) => key is [_, '+', ..];
 
     private static IEnumerable<long> ElementsOf(string? list) =>
         (list ?? string.Empty).Split(';', StringSplitOptions.RemoveEmptyEntries)

@@ -6,18 +6,21 @@ using Values = System.Collections.Generic.Dictionary<string, string?>;
 namespace Sampan.Simulation.Transactions;
 
 /// <summary>An application that reads and writes the keys of the <see cref="Bank"/>, in any regions.</summary>
-internal sealed class BankCaller(KeyValueStore store, Bank bank, TransactionCounts counts, TimeProvider time, Prng prng)
+internal sealed partial class BankCaller(
+    KeyValueStore store, Bank bank, TransactionCounts counts, TimeProvider time, Prng prng)
 {
     /// <summary>Makes some calls, and records their answers.</summary>
     /// <param name="observer">A caller that continues while this one is paused.</param>
-    public Task ActAsync(BankCaller observer) => prng.NextBelow(bank.IsFull ? 3 : 16) switch
+    public Task ActAsync(BankCaller observer) => prng.NextBelow(bank.IsFull ? 4 : 22) switch
     {
         0 => GetAsync(Draw(Bank.Lists, 1)[0]),
         1 => ScanAsync(Draw(Bank.Lists, 1)[0]),
         2 => SumAsync(),
-        3 or 4 => UseLeaseAsync(observer),
-        5 => Task.WhenAll(AppendAsync(), TransferAsync()),
-        < 11 => AppendAsync(),
+        3 => ReadRangeAsync(DrawRange()),
+        4 or 5 or 6 => UseLeaseAsync(observer),
+        7 => Task.WhenAll(AppendAsync(), TransferAsync()),
+        < 12 => UseRangeAsync(observer),
+        < 17 => AppendAsync(),
         _ => TransferAsync(),
     };
 
@@ -80,10 +83,17 @@ internal sealed class BankCaller(KeyValueStore store, Bank bank, TransactionCoun
             is not null)
         {
             bank.BeginLease(lease);
-            var call = bank.Begin([lease], [list]);
-            var writing = RecordAsync(call, WriteAsync([Append(list, call), .. Checks([lease])]));
+            var writing = prng.Chance(1, 2)
+                ? ScanAndAppendAsync((lease[..2], lease + "\0"), [list])
+                : CheckAndAppendAsync(lease, list);
             await Task.WhenAll(writing, observer.WatchAsync(lease, life, list)).ConfigureAwait(false);
         }
+    }
+
+    private Task<Values?> CheckAndAppendAsync(string lease, string list)
+    {
+        var call = bank.Begin([lease], [list]);
+        return RecordAsync(call, WriteAsync([Append(list, call), .. Checks([lease])]));
     }
 
     private async Task WatchAsync(string lease, TimeSpan life, string list)

@@ -83,7 +83,7 @@ internal sealed class BusyKeys
         foreach (var operation in operations)
         {
             Require(next, operation, holds: true);
-            if (PositionOf(operation.Key) is >= 0 and var key && operation.Kind != OperationKind.Check)
+            if (PositionOf(operation.Key) is >= 0 and var key && operation.IsChange)
             {
                 var value = OperationEffects.ValueAfter(operation, next[key]).GetValueOrDefault();
                 var highest = Math.Max(revision, next[key].Revision);
@@ -99,7 +99,7 @@ internal sealed class BusyKeys
 
     private static void Require(StoredValue[] state, in WriteOperation operation, bool holds)
     {
-        if (PositionOf(operation.Key) is >= 0 and var key
+        if (PositionOf(operation.Key) is >= 0 and var key && !operation.ReadsRange
             && OperationEffects.Judge(operation, state[key]) == RegionStatus.Done != holds)
         {
             throw new SimulationFailedException(

@@ -51,6 +51,9 @@ internal sealed class TransactionCounts
             case (TransactionStepKind.Ask, RegionStatus.Done) when _decided.Add(step.Id):
                 Add(TransactionEvent.AbortedByMember);
                 break;
+            case (_, RegionStatus.ConditionFailed) when step.Operations[result.Failed].ReadsRange:
+                Add(TransactionEvent.RangeChanged);
+                break;
             case (_, RegionStatus.Wait or RegionStatus.Yield or RegionStatus.Queued):
                 Add(TransactionEvent.Conflict);
                 break;
@@ -64,7 +67,12 @@ internal sealed class TransactionCounts
     {
         foreach (var row in rows?.Rows ?? [])
         {
-            Add(row.IsRecord ? TransactionEvent.RecordMoved : TransactionEvent.IntentMoved);
+            Add(row.Kind switch
+            {
+                RowKind.Committed or RowKind.Aborted => TransactionEvent.RecordMoved,
+                RowKind.Range => TransactionEvent.RangeMoved,
+                _ => TransactionEvent.IntentMoved,
+            });
         }
     }
 }

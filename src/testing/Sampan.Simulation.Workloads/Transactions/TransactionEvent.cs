@@ -30,6 +30,18 @@ internal enum TransactionEvent
     /// <summary>An intent moved to another region.</summary>
     IntentMoved,
 
+    /// <summary>A range intent moved to another region, as a whole or in part.</summary>
+    RangeMoved,
+
+    /// <summary>A check found that its range had changed.</summary>
+    RangeChanged,
+
+    /// <summary>A transaction that scanned a range was acknowledged.</summary>
+    RangeProtected,
+
+    /// <summary>A snapshot was read to its end.</summary>
+    SnapshotRead,
+
     /// <summary>A commit or an abort moved to another region.</summary>
     RecordMoved,
 

@@ -54,6 +54,34 @@ public sealed class UserSessionTests : IDisposable
 
     [Fact]
     [Trait("Level", "Slow")]
+    public async Task Ranges_in_transactions_and_snapshots_need_the_rights_for_all_their_keys()
+    {
+        await using var store = await new TestStore(TestStore.OptionsOf(1, _folder)[0]).StartAsync();
+        await AddUsersAsync(store, ("alice/r", Permission.Types.Type.Read));
+        using var root = Connect(store, "root");
+        await TwoRegions.SplitAsync(root, "bob/m");
+        string[] stored = ["alice/r", "bob/a", "bob/z"];
+        await root.KeyValues().WriteAsync([.. stored.Select(key => KeyWrite.Put(key, "1"))]);
+        using var client = Connect(store, "bob");
+        var keys = client.KeyValues();
+
+        Task[] refused =
+        [
+            keys.CountAsync("alice/r", "bob/b", ReadConsistency.Snapshot).AsTask(),
+            keys.TransactAsync(transaction => transaction.CountAsync("alice/").AsTask()),
+            keys.TransactAsync(transaction => transaction.DeleteRangeAsync("alice/r", "alice/r\0").AsTask()),
+        ];
+        await Assert.AllAsync(refused, async call => Assert.Equal(
+            RaftErrorCode.AccessDenied, (await Assert.ThrowsAsync<RaftException>(() => call)).Code));
+
+        Assert.Equal(1, await keys.CountAsync("alice/r", "alice/r\0", ReadConsistency.Snapshot));
+        Assert.Equal(2, await keys.CountAsync("bob/", ReadConsistency.Snapshot));
+        Assert.Equal(2, await keys.TransactAsync(transaction => transaction.DeletePrefixAsync("bob/").AsTask()));
+        Assert.Equal(1, await root.KeyValues().CountAsync(string.Empty));
+    }
+
+    [Fact]
+    [Trait("Level", "Slow")]
     public async Task Write_across_regions_needs_the_rights_for_all_its_keys()
     {
         await using var store = await new TestStore(TestStore.OptionsOf(1, _folder)[0]).StartAsync();

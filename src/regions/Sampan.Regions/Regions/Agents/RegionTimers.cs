@@ -47,7 +47,8 @@ internal sealed class RegionTimers(StoreHost host, RegionStore store, TimeSpan r
         if (host.StatusOf(RegionNumber.Placement)?.Configuration is { } members)
         {
             // The first write across regions can come while a member is down.
-            Feature[] features = [Feature.Transactions, Feature.IfPresent, Feature.SharedKeys, Feature.SharedNumbers];
+            Feature[] features =
+                [Feature.Transactions, Feature.IfPresent, Feature.SharedKeys, Feature.SharedNumbers, Feature.Ranges];
             host.Jobs.Begin("ask for features", key: 0, ended => host.Features.PrepareAsync(members, ended, features));
         }
 

@@ -29,7 +29,7 @@ internal sealed class AbandonedWrites(RegionRouter router, TimeProvider time)
         from write in region.Writes.Values
         where time.GetElapsedTime(write.Since) >= _overdue
         from row in write.Rows
-        where row.IsChange || row.Kind == RowKind.Check
+        where row.IsChange || row.Kind is RowKind.Check or RowKind.Range
         select row;
 
     /// <summary>Describes <see cref="Overdue"/> without keys, for everyone; null if there is none.</summary>

@@ -1,0 +1,124 @@
+using System.Text;
+using Sampan.Base;
+using Sampan.Load.Kit;
+using Sampan.MultiRaft.Abstractions;
+using static Sampan.KeyWrite;
+
+namespace Sampan.Load.Regions;
+
+/// <summary>Transactions with a scan, and puts beside a snapshot, on 1,000,000 keys in 24 regions.</summary>
+internal sealed class RangeLoads(RegionRun run, RegionCluster cluster)
+{
+    private const int Customers = 100_000, KeysEach = 10, Keys = Customers * KeysEach;
+    private const int Regions = 24, Callers = 1024;
+    private const string Gets = "`TransactAsync` with 2 gets and 2 writes";
+    private const string Scans = "`TransactAsync` with a scan of 10 keys and 2 writes";
+    private const string Alone = "Puts", BesideScan = "Puts beside a scan", BesideSnapshot = "Puts beside a snapshot";
+
+    private readonly KeyValueStore _store = cluster.Store;
+    private readonly byte[] _value = new byte[100];
+
+    /// <summary>Returns the ratios. Each snapshot must have all keys.</summary>
+    public static async Task<IReadOnlyList<Figure>> MeasureAsync(RegionRun run)
+    {
+        using var cluster = await RegionCluster.StartAsync(run, isPaused: true);
+        var loads = new RangeLoads(run, cluster);
+        await loads.FillAsync();
+        await loads.NoteMemoryAsync("customer/00");
+        await loads.NoteMemoryAsync("customer/");
+
+        // The first round warms up.
+        for (var round = 0; round <= run.Runs; round++)
+        {
+            var add = round > 0 ? run.Add : (Action<string, Sample>)((_, _) => { });
+            add(Gets, await cluster.MeasureAsync(Callers, loads.GetAndWriteAsync, run.WaitAsync(run.Duration)));
+            add(Scans, await cluster.MeasureAsync(Callers, loads.ScanAndWriteAsync, run.WaitAsync(run.Duration)));
+            add(Alone, await cluster.MeasureAsync(Callers, loads.PutAsync, run.WaitAsync(run.Duration)));
+            add(BesideScan, await loads.PutWhileReadingAsync(ReadConsistency.Linearizable));
+            add(BesideSnapshot, await loads.PutWhileReadingAsync(ReadConsistency.Snapshot));
+        }
+
+        return
+        [
+            Compare(Scans, Gets, 0.5), Compare(BesideSnapshot, Alone, 0.8),
+            run.Failures("`TransactAsync`"), run.Failures(Alone),
+        ];
+
+        Figure Compare(string one, string other, double limit) =>
+            new($"{one} / {other}", run.Ratio(one, other, sample => sample.Rate), limit, "x") { IsMinimum = true };
+    }
+
+    private static string PrefixOf(int customer) => FormattableString.Invariant($"customer/{customer:D6}/");
+
+    private static byte[] KeyOf(int number) =>
+        Encoding.UTF8.GetBytes(PrefixOf(number / KeysEach) + (char)('0' + (number % KeysEach)));
+
+    private async Task FillAsync()
+    {
+        byte[][] starts = [.. Enumerable.Range(0, Regions).Select(region => KeyOf(region * (Keys / Regions)))];
+        await cluster.SplitAsync(starts[1..]);
+        await cluster.LeadAsync(starts, RegionCluster.Members);
+        foreach (var numbers in Enumerable.Range(0, Keys).Chunk(Callers))
+        {
+            await _store.WriteAsync([.. numbers.Select(number => Put(KeyOf(number), _value))]);
+        }
+    }
+
+    private async Task NoteMemoryAsync(string prefix)
+    {
+        var (count, members, caller) = (0, 0L, 0L);
+        await foreach (var unused in _store.ScanAsync(prefix, ReadConsistency.Snapshot))
+        {
+            if (++count % (Keys / 20) == 0)
+            {
+                members = Math.Max(members, cluster.ResidentBytes);
+                caller = Math.Max(caller, GC.GetTotalMemory(forceFullCollection: true));
+            }
+        }
+
+        run.Note($"Snapshot of {count:N0} keys: {members >> 20} MiB in a member, {caller >> 20} MiB in the caller.");
+    }
+
+    // The puts last as long as one reading of all keys.
+    private Task<Sample> PutWhileReadingAsync(ReadConsistency consistency)
+    {
+        return cluster.MeasureAsync(Callers, PutAsync, ReadAsync());
+
+        async Task ReadAsync()
+        {
+            var begin = run.Time.GetTimestamp();
+            if (await _store.ScanAsync("customer/", consistency).CountAsync(run.Cancellation) is not Keys and var count)
+            {
+                throw new InvalidDataException($"a scan has {count} keys");
+            }
+
+            run.Note($"{consistency}: all keys in {run.Time.GetElapsedTime(begin).TotalSeconds:F1} s beside the puts.");
+        }
+    }
+
+    // These keys follow the range of the snapshot, and share its last region.
+    private async ValueTask PutAsync(int caller, Prng random) =>
+        await _store.PutAsync(FormattableString.Invariant($"note/{random.NextBelow(Customers):D6}"), _value);
+
+    // Both kinds of transactions change the keys of two customers, who are usually in two regions.
+    private ValueTask GetAndWriteAsync(int caller, Prng random)
+    {
+        Bytes[] keys = [KeyOf(random.NextBelow(Keys)), KeyOf(random.NextBelow(Keys))];
+        return new(_store.TransactAsync(async transaction =>
+        {
+            await transaction.GetAsync(keys);
+            Array.ForEach(keys, key => transaction.Put(key, _value));
+        }));
+    }
+
+    private ValueTask ScanAndWriteAsync(int caller, Prng random)
+    {
+        var (prefix, other) = (PrefixOf(random.NextBelow(Customers)), KeyOf(random.NextBelow(Keys)));
+        return new(_store.TransactAsync(async transaction =>
+        {
+            var found = await transaction.ScanAsync(prefix).ToListAsync();
+            transaction.Put(found[KeysEach - 1].Key, _value);
+            transaction.Put(other, _value);
+        }));
+    }
+}

@@ -1,0 +1,69 @@
+using Sampan.Base;
+using Sampan.Regions.Machine.Moves;
+
+namespace Sampan.Ranges;
+
+/// <summary>
+/// The part of a scan that the function of a transaction has consumed. A function that stops early does not depend on
+/// the rest of the range. Any thread.
+/// </summary>
+/// <param name="scan">The scan, whose bytes never change.</param>
+/// <param name="isOfStore">Whether it was begun through the store, which earlier releases allowed unprotected.</param>
+internal sealed class ScannedRange(KeyScan scan, bool isOfStore)
+{
+    // Guards the fields below.
+    private readonly Lock _gate = new();
+    private readonly List<KeyRevision> _keys = [];
+    private ReadOnlyMemory<byte>? _last;
+    private bool _isComplete;
+
+    /// <summary>The function gets or passes a key. Its revision is 0 if only the transaction has written it.</summary>
+    public void Reach(ReadOnlyMemory<byte> key, ulong revision)
+    {
+        // Without a copy, the key would keep all values of its page in memory.
+        var copy = key.ToArray();
+        lock (_gate)
+        {
+            _last = copy;
+            if (revision > 0)
+            {
+                _keys.Add(new KeyRevision(copy, revision));
+            }
+        }
+    }
+
+    /// <summary>The function learns that no key follows.</summary>
+    public void Complete()
+    {
+        lock (_gate)
+        {
+            _isComplete = true;
+        }
+    }
+
+    /// <summary>Returns what the function has seen so far; null if it has seen nothing.</summary>
+    public RangeCheck? ToCheck()
+    {
+        lock (_gate)
+        {
+            var keys = _keys.ToArray();
+            if (scan.IsBack)
+            {
+                Array.Reverse(keys);
+            }
+
+            if (_isComplete)
+            {
+                return new RangeCheck(scan.Range, keys, isOfStore);
+            }
+
+            if (_last is not { } last)
+            {
+                return null;
+            }
+
+            var reached = scan.IsBack ? KeyRange.From(last) : KeyRange.Between(default, KeyRange.Of(last.Span).End);
+            return new RangeCheck(scan.Range.Within(reached), keys, isOfStore);
+        }
+    }
+}

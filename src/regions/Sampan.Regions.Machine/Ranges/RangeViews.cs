@@ -1,0 +1,102 @@
+using Sampan.Base;
+using Sampan.Engine;
+using Sampan.Regions.Machine.Backups;
+using Sampan.Regions.Machine.Format;
+using Sampan.Regions.Machine.Moves;
+using Sampan.Regions.Machine.State;
+using Sampan.Sessions;
+
+namespace Sampan.Regions.Machine.Ranges;
+
+/// <summary>
+/// The frozen views of scans that are snapshots. They are only in the memory of the replicas that applied the entry,
+/// and no result of a command depends on them.
+/// </summary>
+internal sealed class RangeViews(RegionKeys keys, IRegionStorage storage)
+{
+    /// <summary>How long a view is kept without a renewal.</summary>
+    public const long LifeTicks = 5 * TimeSpan.TicksPerMinute;
+
+    private const int ViewsMax = 1024;
+
+    // In the order of their renewals.
+    private readonly List<Frozen> _views = [];
+
+    /// <summary>When the first view expires; 0 if there is none.</summary>
+    public long EndTicks => _views.Count == 0 ? 0 : _views[0].EndTicks;
+
+    /// <summary>Encodes the query for a page of a view. Without the view, the answer is <c>NotHere</c>.</summary>
+    public static byte[] EncodeScan(UInt128 snapshot, in KeyRange range, RegionQueryKind kind, int keysMax)
+    {
+        var body = new ByteWriter();
+        body.UInt128(snapshot);
+        body.Range(range);
+        body.Byte((byte)kind);
+        body.Int32(keysMax);
+        return RequestFormat.EncodeQuery([RegionFormat.Version, (byte)RegionQueryKind.ScanView], body.Written);
+    }
+
+    /// <summary>Returns the keys of such a query; null if it has none.</summary>
+    public static KeyRange? RangeOf(ByteReader body)
+    {
+        body.UInt128();
+        return body.Range();
+    }
+
+    /// <summary>Freezes a range, in place of the views of earlier attempts. No key may have pending changes.</summary>
+    public void Freeze(UInt128 snapshot, KeyRange range, long timeTicks)
+    {
+        Free(view => view.Snapshot == snapshot && view.Range.Overlaps(range));
+        _views.Add(new Frozen(snapshot, storage.Freeze(), range.Copy(), timeTicks, timeTicks + LifeTicks));
+    }
+
+    /// <summary>Keeps the views of a snapshot longer.</summary>
+    public void Renew(UInt128 snapshot, long timeTicks)
+    {
+        foreach (var view in _views.FindAll(view => view.Snapshot == snapshot))
+        {
+            _views.RemoveAll(other => ReferenceEquals(other, view));
+            _views.Add(view with { EndTicks = timeTicks + LifeTicks });
+        }
+    }
+
+    /// <summary>Frees the views of a snapshot.</summary>
+    public void Release(UInt128 snapshot) => Free(view => view.Snapshot == snapshot);
+
+    /// <summary>Frees the views that are not kept beyond this time.</summary>
+    public void FreeUntil(long timeTicks)
+    {
+        while (_views.Count > ViewsMax || (_views.Count > 0 && _views[0].EndTicks <= timeTicks))
+        {
+            _views[0].View.Dispose();
+            _views.RemoveAt(0);
+        }
+    }
+
+    /// <summary>Begins the answer to a query of <see cref="EncodeScan"/>.</summary>
+    public BackupPage Scan(ReadOnlyMemory<byte> body)
+    {
+        var reader = new ByteReader(body);
+        var snapshot = reader.UInt128();
+        var wanted = reader.Range();
+        var kind = (RegionQueryKind)reader.Byte();
+        var keysMax = Math.Clamp(reader.Int32(), 1, RegionLimits.KeysMax);
+        if (wanted is not { IsEmpty: false } range
+            || _views.Find(view => view.Snapshot == snapshot && view.Range.Includes(range)) is not { } frozen)
+        {
+            return new BackupPage(cursor: null, timeTicks: 0);
+        }
+
+        var stored = keys.Range(range);
+        var cursor = kind == RegionQueryKind.ScanBack ? frozen.View.ScanBack(stored) : frozen.View.ScanOnce(stored);
+        return new BackupPage(cursor, frozen.TimeTicks) { Kind = kind, KeysMax = keysMax };
+    }
+
+    private void Free(Predicate<Frozen> isFreed)
+    {
+        _views.FindAll(isFreed).ForEach(static view => view.View.Dispose());
+        _views.RemoveAll(isFreed);
+    }
+
+    private sealed record Frozen(UInt128 Snapshot, IStorageView View, KeyRange Range, long TimeTicks, long EndTicks);
+}
