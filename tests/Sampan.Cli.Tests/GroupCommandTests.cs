@@ -17,6 +17,12 @@ public sealed class GroupCommandTests : IDisposable
         var hosts = await StoreHost.StartAsync(_folder, count: 3, founders: 1);
         try
         {
+            var snapshots = Path.Combine(hosts[0].Store.Options.FullDataPath, "snapshots", "1");
+            await hosts[0].Store.Raft.List()[0].ReadAsync(new GroupAccess.Barrier(), default, default);
+            Assert.False(Directory.Exists(snapshots));
+            Assert.Equal("Store 1 has taken a snapshot of group 1.", await RunAsync("snapshot"));
+            Assert.Single(Directory.GetDirectories(snapshots));
+
             Assert.Equal("Store 2 is a voter of group 1.", await RunAsync("add", "2"));
             Assert.Equal("Store 3 is a learner of group 1.", await RunAsync("add-learner", "3"));
             var status = await RunAsync("status");

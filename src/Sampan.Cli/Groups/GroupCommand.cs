@@ -63,6 +63,7 @@ internal static class GroupCommand
             Replace(target),
             Transfer(target),
             Priority(target),
+            Snapshot(target),
             Save(target),
         };
         target.Connection.AddTo(command);
@@ -205,6 +206,16 @@ internal static class GroupCommand
         }
 
         return $"Store {store} has priority {priority} in the elections";
+    }
+
+    private static Command Snapshot(GroupTarget target)
+    {
+        var command = new Command("snapshot", "Lets the first endpoint that answers take a snapshot of the group.");
+        command.SetAction((parsed, cancellation) => RunAsync(
+            target,
+            parsed,
+            async group => $"Store {await group.TakeSnapshotAsync(cancellation)} has taken a snapshot"));
+        return command;
     }
 
     private static Command Save(GroupTarget target)

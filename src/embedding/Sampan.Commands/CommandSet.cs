@@ -16,7 +16,9 @@ namespace Sampan;
 /// A name never changes its meaning: two versions apply the same entries during an upgrade. A command with
 /// another effect gets a new name, and is refused until all members of the group have its code.
 /// </remarks>
-/// <typeparam name="TState">The replicated state. Its JSON is the content of snapshots.</typeparam>
+/// <typeparam name="TState">
+/// The replicated state. Its JSON is the content of snapshots, unless it is an <see cref="IDurableState"/>.
+/// </typeparam>
 public sealed class CommandSet<TState>
     where TState : class, new()
 {
@@ -54,13 +56,33 @@ public sealed class CommandSet<TState>
     {
     }
 
+    /// <summary>
+    /// An empty set whose commands, queries and results are encoded by a serializer of your choice. Throws an
+    /// <see cref="InvalidOperationException"/> unless the state is an <see cref="IDurableState"/>.
+    /// </summary>
+    [RequiresUnreferencedCode("Trimmed programs pass a source-generated JsonSerializerContext.")]
+    [RequiresDynamicCode("Programs that are compiled ahead of time pass a source-generated JsonSerializerContext.")]
+    public CommandSet(ICommandSerializer serializer)
+        : this(new SerializedTypes(serializer))
+    {
+        ArgumentNullException.ThrowIfNull(serializer);
+        if (!IsDurable)
+        {
+            throw new InvalidOperationException(
+                $"{typeof(TState).Name} is saved as JSON. Only an IDurableState can have another serializer.");
+        }
+    }
+
     private CommandSet(JsonSerializerOptions json)
     {
         _contract = json;
         _named = new Form(json);
         _numbered = new(() => json.Converters.Count == 0 ? _named : new Form(JsonContract.WithEnumNumbers(json)));
         _nulls = new NullCheck(Json);
-        ContractCheck.OfState(json, typeof(TState));
+        if (!IsDurable)
+        {
+            ContractCheck.OfState(json, typeof(TState));
+        }
     }
 
     /// <summary>
@@ -74,6 +96,9 @@ public sealed class CommandSet<TState>
         get => _refusesPartialValues ?? false;
         init => _refusesPartialValues = value;
     }
+
+    /// <summary>Whether the state keeps its data on disk, and has no JSON.</summary>
+    internal static bool IsDurable => typeof(IDurableState).IsAssignableFrom(typeof(TState));
 
     /// <summary>The JSON settings that read all types in the set.</summary>
     internal JsonSerializerOptions Json => _named.Values.Json;

@@ -17,7 +17,13 @@ public sealed class SampanGroups
     private readonly List<Func<StoreHost, IEnumerable<StoreJob>>> _jobs = [];
 
     /// <summary>
-    /// Adds a group whose state is a plain class. Its public members are the content of snapshots.
+    /// The services that each <see cref="IDurableState"/> gets when it is opened. A host sets its own ones.
+    /// </summary>
+    public IServiceProvider? Services { get; set; }
+
+    /// <summary>
+    /// Adds a group whose state is a plain class. Its public members are the content of snapshots, unless it is an
+    /// <see cref="IDurableState"/>.
     /// </summary>
     [RequiresUnreferencedCode("Trimmed programs pass a source-generated JsonSerializerContext.")]
     [RequiresDynamicCode("Programs that are compiled ahead of time pass a source-generated JsonSerializerContext.")]
@@ -35,7 +41,7 @@ public sealed class SampanGroups
 
     /// <summary>
     /// Adds a group with a state machine on the lower level: batches of bytes instead of typed commands, in memory or
-    /// on disk. It is used through <see cref="SampanStore.Raft"/>.
+    /// on disk. It is used through <see cref="SampanStore.Raft"/>. An <see cref="IDurableState"/> needs less code.
     /// </summary>
     public SampanGroups AddGroup(ulong group, IStateMachineFactory machines)
     {

@@ -82,6 +82,18 @@ public sealed record SampanOptions
     /// </summary>
     public bool SpreadLeaders { get; set; } = true;
 
+    /// <summary>
+    /// The time between snapshots of the application's groups that have changed, from a second to 30 days; zero for no
+    /// snapshots by time.
+    /// </summary>
+    public TimeSpan SnapshotInterval { get; set; }
+
+    /// <summary>
+    /// The size of a group's new log entries at which it takes a snapshot, at least 65,536. If its last snapshot is
+    /// larger, that size counts. With 0, the store chooses. A state on disk compacts its log instead.
+    /// </summary>
+    public long SnapshotLogBytes { get; set; }
+
     /// <summary>The bandwidth of all snapshots that this store sends, at least 65,536; 0: no limit.</summary>
     public long SnapshotBytesPerSecond { get; set; }
 

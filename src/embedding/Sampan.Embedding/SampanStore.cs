@@ -282,6 +282,7 @@ public sealed class SampanStore : IAsyncDisposable
 
         Host.StartJobs();
         Host.Jobs.Start(Guards.DeclareJobs());
+        Host.Jobs.Start(DeclareSnapshotJobs());
         if (_groups.Ranges.Any(range => range is { IsDynamic: true, IsOfApplication: true }))
         {
             _ = Host.Jobs.Start(
@@ -353,6 +354,24 @@ public sealed class SampanStore : IAsyncDisposable
 
     /// <summary>Finds how the program declared a group; null if it did not.</summary>
     internal GroupRange? Find(GroupId group) => _groups.Find(group);
+
+    private IEnumerable<StoreJob> DeclareSnapshotJobs()
+    {
+        if (_groups.Ranges.Any(range => range.HasDurableState))
+        {
+            yield return StoreJob.Every(Options.ElectionTimeout, "commit the states", Guards.OnDisk.CommitAsync);
+            yield return StoreJob.Every(Options.ElectionTimeout, "delete old checkpoints", Guards.OnDisk.SweepAsync);
+        }
+
+        if (Options.SnapshotInterval > TimeSpan.Zero)
+        {
+            var timed = new TimedSnapshots(Host, _log);
+            yield return StoreJob.Every(Options.SnapshotInterval, "take snapshots", timed.TakeAsync) with
+            {
+                IsDelayed = true,
+            };
+        }
+    }
 
     private string? Explain(Exception exception) =>
         FailureTexts.OfStart(exception, Log.AfterDamageAtStart, static text => text) is { } reason

@@ -41,6 +41,7 @@ public static class SampanHostExtensions
             var options = SettingsReader.Read(section);
             options.IsInDevelopment = provider.GetService<IHostEnvironment>()?.IsDevelopment() == true;
             configure?.Invoke(options);
+            groups.Services ??= provider;
             return new SampanStore(
                 options, groups, new StoreEnvironment(), provider.GetRequiredService<ILoggerFactory>());
         });

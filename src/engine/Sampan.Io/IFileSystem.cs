@@ -32,6 +32,11 @@ public interface IFileSystem
     /// </summary>
     void Rename(string from, string to);
 
+    /// <summary>
+    /// Gives a file a second name (a hard link). Returns false if that is not possible, for whatever reason.
+    /// </summary>
+    bool TryLink(string from, string to) => false;
+
     /// <summary>Deletes a file. Does nothing if it does not exist.</summary>
     void DeleteFile(string path);
 

@@ -73,6 +73,14 @@ public sealed class OsFileSystem : IFileSystem
     }
 
     /// <inheritdoc/>
+    public bool TryLink(string from, string to)
+    {
+        Check(from);
+        Check(to);
+        return _system.TryLink(from, to);
+    }
+
+    /// <inheritdoc/>
     public void DeleteFile(string path)
     {
         Check(path);

@@ -28,6 +28,9 @@ internal abstract class SystemFiles
     /// <summary>Renames a file or directory, and replaces an existing file.</summary>
     public abstract void Rename(string from, string to);
 
+    /// <summary>Creates a hard link, and returns whether that has succeeded.</summary>
+    public abstract bool TryLink(string from, string to);
+
     /// <summary>Deletes a file. Does nothing if it does not exist.</summary>
     public abstract void DeleteFile(string path);
 

@@ -45,6 +45,9 @@ public sealed class TimedFileSystem : IFileSystem
     public void Rename(string from, string to) => _files.Rename(from, to);
 
     /// <inheritdoc/>
+    public bool TryLink(string from, string to) => _files.TryLink(from, to);
+
+    /// <inheritdoc/>
     public void DeleteFile(string path) => _files.DeleteFile(path);
 
     /// <inheritdoc/>

@@ -34,6 +34,8 @@ internal interface IGuardedStateMachine : IStateMachine
     /// <summary>Runs a step of this state machine on another thread. An exception stops the store.</summary>
     void RunAside(Action step);
 
-    /// <summary>Ends a step. Returns whether the replica should now ask its leader for a snapshot.</summary>
+    /// <summary>
+    /// Ends a step. Returns whether the replica should now ask its leader for a snapshot. An exception stops the group.
+    /// </summary>
     bool EndStep();
 }

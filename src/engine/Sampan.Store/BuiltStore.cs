@@ -29,6 +29,9 @@ public sealed class BuiltStore : IDisposable
         _directory = directory;
     }
 
+    /// <summary>Returns whether a group has a complete snapshot with its state at an index. Any thread.</summary>
+    internal Func<GroupId, ulong, bool> HasSnapshot { get; init; } = static (_, _) => false;
+
     /// <summary>The identity in its data directory.</summary>
     public StoreIdentity Identity => _directory.Identity;
 

@@ -76,7 +76,7 @@ public static class StoreBuilder
             var preallocated = new PreallocationWorker(log, parts.Time, options.HeartbeatInterval, parts.Events);
             parts.Runner.Add(preallocated, preallocated.Name);
             isBuilt = true;
-            return new BuiltStore(store, log, directory, recovered);
+            return new BuiltStore(store, log, directory, recovered) { HasSnapshot = snapshots.HasStateAt };
         }
         finally
         {

@@ -166,7 +166,7 @@ internal sealed class GroupRequests(
         }
     }
 
-    /// <summary>Changes the members or the leader.</summary>
+    /// <summary>Changes the members or the leader, or takes a snapshot.</summary>
     public async Task<ChangeResponse> ChangeAsync(ChangeRequest request, CancellationToken cancellation)
     {
         if (request.ChangeCase == ChangeRequest.ChangeOneofCase.ReadmittedStore)
@@ -179,6 +179,12 @@ internal sealed class GroupRequests(
         }
 
         var group = Find(request.Group);
+        if (request.ChangeCase == ChangeRequest.ChangeOneofCase.Snapshot)
+        {
+            await group.TakeSnapshotAsync(cancellation).ConfigureAwait(false);
+            return new ChangeResponse { Store = store };
+        }
+
         if (request.ChangeCase == ChangeRequest.ChangeOneofCase.Transfer)
         {
             var target = Changes.TargetOf(request.Transfer, group.Status.Configuration);

@@ -63,6 +63,10 @@ public sealed class RemoteGroup
     public IAsyncEnumerable<ReadOnlyMemory<byte>> ReadBackupAsync(CancellationToken cancellation = default) =>
         _channel.ReadBackupAsync(hasMessages: false, cancellation);
 
+    /// <summary>Lets one store take a snapshot, and returns that store.</summary>
+    internal async Task<ulong> TakeSnapshotAsync(CancellationToken cancellation) =>
+        (await _channel.ChangeAsync(new() { Snapshot = true }, cancellation).ConfigureAwait(false)).Store;
+
     /// <summary>Readmits a store to all its groups, and returns their number.</summary>
     internal async Task<uint> ReadmitAsync(ulong store, CancellationToken cancellation) =>
         (await _channel.ChangeAsync(new() { ReadmittedStore = store }, cancellation).ConfigureAwait(false)).Groups;

@@ -41,6 +41,12 @@ public static class StateSimulation
         where TState : class, new()
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(seeds, 1);
+        if (CommandSet<TState>.IsDurable)
+        {
+            throw new NotSupportedException(
+                $"{typeof(TState).Name} uses a real disk, which cannot be simulated. Test it with TestCluster.");
+        }
+
         for (var seed = firstSeed; seed < firstSeed + (ulong)seeds; seed++)
         {
             var run = new StateRun<TState>(commands, draw, query, comparesStates: false);

@@ -1,7 +1,6 @@
 using System.Collections;
 using System.Text;
 using System.Text.Json;
-using System.Text.Json.Serialization.Metadata;
 using Sampan.Json;
 using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
@@ -17,7 +16,6 @@ internal sealed class CommandStateMachine<TState> : IStateMachine
     where TState : class, new()
 {
     private readonly CommandSet<TState> _commands;
-    private readonly JsonTypeInfo<TState> _json;
     private readonly ResultWriter _result;
     private TaskCompletionSource? _nextChange;
 
@@ -32,7 +30,6 @@ internal sealed class CommandStateMachine<TState> : IStateMachine
     {
         Sessions = sessions;
         _commands = commands;
-        _json = commands.StateJson;
         _result = new ResultWriter(commands.ValuesFor(losses: null));
     }
 
@@ -61,7 +58,7 @@ internal sealed class CommandStateMachine<TState> : IStateMachine
     /// <summary>Whether a member of the state is this collection, which commands can change.</summary>
     public bool HasMember(IEnumerable collection)
     {
-        foreach (var property in _json.Properties)
+        foreach (var property in CommandSet<TState>.IsDurable ? [] : _commands.StateJson.Properties)
         {
             if (TypeRules.IsRead(property) && property.Get is { } get && !property.PropertyType.IsValueType
                 && ReferenceEquals(get(State), collection))

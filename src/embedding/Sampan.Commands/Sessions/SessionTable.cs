@@ -45,7 +45,10 @@ internal sealed class SessionTable
     public CommandIdTable? Ids { get; private set; }
 
     /// <summary>Returns the IDs, for a command that has one.</summary>
-    public CommandIdTable EnsureIds() => Ids ??= new();
+    public CommandIdTable EnsureIds() => Ids ??= new() { TracksAdded = TracksAddedIds };
+
+    /// <summary>See <see cref="CommandIdTable.TracksAdded"/>.</summary>
+    public bool TracksAddedIds { get; init; }
 
     /// <summary>Opens a session by the entry at an index.</summary>
     public void Open(ulong index, long timeTicks)
@@ -86,12 +89,17 @@ internal sealed class SessionTable
     /// number (8), number of results (4), and each result: sequence number (8), length (4), bytes.
     /// Format 2 has the <see cref="Ids"/> before the sessions.
     /// </summary>
-    public byte[] Encode()
+    public byte[] Encode() => Encode(Ids);
+
+    /// <summary>Encodes the sessions in format 1, for a state that stores its IDs separately.</summary>
+    public byte[] EncodeWithoutIds() => Encode(ids: null);
+
+    private byte[] Encode(CommandIdTable? ids)
     {
         var buffer = new ArrayBufferWriter<byte>();
-        buffer.GetSpan(1)[0] = Ids is null ? Format : FormatWithIds;
+        buffer.GetSpan(1)[0] = ids is null ? Format : FormatWithIds;
         buffer.Advance(1);
-        buffer.Write<byte>(Ids?.Encode());
+        buffer.Write<byte>(ids?.Encode());
         foreach (var session in _byUse)
         {
             Write(buffer, session.Id);

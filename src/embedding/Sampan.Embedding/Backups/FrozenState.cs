@@ -8,6 +8,7 @@ namespace Sampan.Backups;
 internal sealed class FrozenState(IRaftGroup group) : IFreezingReader, IDisposable
 {
     private BackupEncoder? _encoder;
+    private Task<string?>? _prepared;
 
     /// <summary>
     /// Returns the state as a backup file. It needs no other store. Throws a <see cref="RaftException"/> if this store
@@ -17,6 +18,7 @@ internal sealed class FrozenState(IRaftGroup group) : IFreezingReader, IDisposab
     {
         var state = new FrozenState(group);
         await group.ReadAsync(state, ReadConsistency.Local, cancellation).ConfigureAwait(false);
+        await state.PrepareAsync(cancellation).ConfigureAwait(false);
         return state._encoder ?? throw new RaftException(
             RaftErrorCode.Unavailable, RequestOutcome.NotApplied, $"Group {group.Id} has no state yet.");
     }
@@ -28,7 +30,9 @@ internal sealed class FrozenState(IRaftGroup group) : IFreezingReader, IDisposab
         {
             var members = context.Members ?? group.Status.Configuration;
             var meta = new SnapshotMeta(context.Applied, new ConfigurationEntry(0, members), context.TimeTicks);
-            _encoder = new BackupEncoder(group.Id, meta, machine.BeginSnapshot());
+            var writer = machine.BeginSnapshot();
+            _prepared = (writer as IPreparedWriter)?.Prepared;
+            _encoder = new BackupEncoder(group.Id, meta, writer);
             context.Return(this);
         }
     }
@@ -39,4 +43,20 @@ internal sealed class FrozenState(IRaftGroup group) : IFreezingReader, IDisposab
 
     /// <summary>Called if the caller no longer waits.</summary>
     public void Dispose() => _encoder?.Dispose();
+
+    private async Task PrepareAsync(CancellationToken cancellation)
+    {
+        try
+        {
+            if (_prepared is not null && await _prepared.WaitAsync(cancellation).ConfigureAwait(false) is { } failure)
+            {
+                throw new RaftException(RaftErrorCode.Unavailable, RequestOutcome.NotApplied, failure);
+            }
+        }
+        catch
+        {
+            Dispose();
+            throw;
+        }
+    }
 }

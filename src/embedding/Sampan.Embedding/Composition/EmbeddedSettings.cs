@@ -31,11 +31,11 @@ internal static class EmbeddedSettings
                 MayBeReadmitted = true,
                 LeaseReads = options.LeaseReads,
                 SnapshotBytesPerSecond = options.SnapshotBytesPerSecond,
-                SnapshotLogBytes = 4L * SegmentBytes,
+                SnapshotLogBytes = options.SnapshotLogBytes > 0 ? options.SnapshotLogBytes : 4L * SegmentBytes,
 
                 // Each snapshot delays the syncs of the log. This is the factor of the Raft thesis, section 5.1.2.
                 SnapshotGrowthPercent = 400,
-                LongReplayBytes = 8L * SegmentBytes,
+                LongReplayBytes = options.SnapshotLogBytes > 0 ? options.SnapshotLogBytes : 8L * SegmentBytes,
                 SnapshotInterval = TimeSpan.FromSeconds(5),
             },
             Port = options.Stores.Count == 0 ? null : PortOf(options),

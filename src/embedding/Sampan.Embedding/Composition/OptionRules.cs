@@ -53,6 +53,16 @@ internal static class OptionRules
             $"{options.SnapshotBytesPerSecond}",
             "at least 64KiB, or 0 for no limit");
         Require(
+            options.SnapshotLogBytes is 0 or >= 64 * 1024,
+            nameof(options.SnapshotLogBytes),
+            $"{options.SnapshotLogBytes}",
+            "at least 64KiB, or 0 for the default");
+        Require(
+            options.SnapshotInterval == TimeSpan.Zero || options.SnapshotInterval.TotalSeconds is >= 1 and <= 2_592_000,
+            nameof(options.SnapshotInterval),
+            $"{options.SnapshotInterval}",
+            "from a second to 30 days, or 0 for no snapshots by time");
+        Require(
             string.IsNullOrWhiteSpace(options.AcceptChanges)
                 || Guarding.BuildId.TryParse(options.AcceptChanges) is not null,
             nameof(options.AcceptChanges),

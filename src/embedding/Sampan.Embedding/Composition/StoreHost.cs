@@ -295,5 +295,7 @@ internal sealed class StoreHost : IDisposable
         {
             range.Shared?.Dispose();
         }
+
+        _declared.Guards?.OnDisk.Dispose();
     }
 }

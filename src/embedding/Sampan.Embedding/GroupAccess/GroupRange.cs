@@ -86,6 +86,9 @@ internal abstract class GroupRange(ulong first, ulong last, IStateMachineFactory
     /// <summary>Opens the channel for requests from outside the process.</summary>
     public virtual IGroupChannel ChannelTo(GroupId group, StoreHost host) => new LocalChannel(group, host);
 
+    /// <summary>Whether the state of these groups is an <see cref="IDurableState"/>.</summary>
+    public virtual bool HasDurableState => false;
+
     /// <summary>The states and commands of the application in these groups.</summary>
     public virtual IEnumerable<Type> GuardedTypes => [];
 

@@ -1,5 +1,4 @@
 using System.Runtime.ExceptionServices;
-using Sampan.Guarding;
 using Sampan.Machine;
 using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
@@ -35,7 +34,7 @@ internal sealed class StateReader<TState, TResult>(Func<TState, TResult> read) :
     /// <inheritdoc/>
     public void Read(IStateMachine machine, LogId applied)
     {
-        var commands = (machine as GuardedMachine<TState>)?.Inner ?? (CommandStateMachine<TState>)machine;
+        var commands = (machine as ITypedMachine<TState>)?.Inner ?? (CommandStateMachine<TState>)machine;
         var state = commands.State;
         NextChange = IsWatching ? commands.NextChange : NextChange;
         try

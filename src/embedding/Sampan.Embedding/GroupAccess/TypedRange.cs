@@ -1,4 +1,5 @@
 using Sampan.Composition;
+using Sampan.Durability;
 using Sampan.Guarding;
 using Sampan.Json;
 using Sampan.Machine;
@@ -32,6 +33,9 @@ internal sealed class TypedRange<TState>(
             ?? new LocalChannel(group, host) { Guards = application?.Guards, IsRemote = true };
 
     /// <inheritdoc/>
+    public override bool HasDurableState => CommandSet<TState>.IsDurable;
+
+    /// <inheritdoc/>
     public override IEnumerable<Type> GuardedTypes => application is null ? [] : Commands.Types;
 
     /// <inheritdoc/>
@@ -62,11 +66,25 @@ internal sealed class TypedRange<TState>(
         RequestCheck.NameOf(Commands, command.Span);
 
     private sealed class Factory(CommandSet<TState> commands, Action<TState>? observer, SampanGroups? application)
-        : IStateMachineFactory
+        : IStateMachineFactory, IAttachedFiles
     {
-        public IStateMachine Create(GroupId group) => application?.Guards?.Create(group, commands)
+        private DurableStates? OnDisk => CommandSet<TState>.IsDurable ? application?.Guards?.OnDisk : null;
+
+        public IStateMachine Create(GroupId group) => application?.Guards?.Create(group, commands, application.Services)
             ?? new CommandStateMachine<TState>(commands) { Observer = observer };
 
-        public void Delete(GroupId group) => application?.Guards?.Delete(group);
+        public void Delete(GroupId group)
+        {
+            OnDisk?.Delete(group);
+            application?.Guards?.Delete(group);
+        }
+
+        public bool HasAttached(GroupId group) => OnDisk is not null;
+
+        public IAttachedSource? OpenAttached(GroupId group, ISnapshotSource snapshot) =>
+            OnDisk?.OpenAttached(group, snapshot);
+
+        public IAttachedSink? ReceiveAttached(GroupId group, ISnapshotSource snapshot) =>
+            OnDisk?.ReceiveAttached(group, snapshot);
     }
 }

@@ -10,6 +10,9 @@ internal sealed class CheckSchedule(TimeProvider time)
     private const long BytesPerSecond = 100_000;
     private const int SecondsMin = 10;
 
+    // The digest of a state on disk does not pause the group, so it may take a larger share of the time.
+    private const int DigestShare = 100;
+
     // So many checks may come early, each after a pause of the commands.
     private const int EarlyChecksMax = 2;
 
@@ -28,7 +31,14 @@ internal sealed class CheckSchedule(TimeProvider time)
     {
         var (now, commandBytes) = (time.GetElapsedTime(_start), trust.CommandBytes);
         var latest = trust.Facts.Checks is [.., var last] ? last : null;
-        var distance = TimeSpan.FromSeconds(Math.Max(SecondsMin, trust.StateBytes / BytesPerSecond));
+        var seconds = Math.Max(trust.StateBytes / BytesPerSecond, trust.DigestTime.TotalSeconds * DigestShare);
+        var distance = TimeSpan.FromSeconds(Math.Max(SecondsMin, seconds));
+        if (latest is { Digest: null })
+        {
+            // The distance to the next check can depend on how long this one takes.
+            return default;
+        }
+
         if (latest is not null && latest.Index != _checkedIndex)
         {
             var from = _nextDue > now ? _nextDue : now;

@@ -26,6 +26,9 @@ internal sealed class GuardedGroup(GroupId id, GuardRules rules, RecordFile file
     /// <summary>The rules of its state machine.</summary>
     public GuardRules Rules => rules;
 
+    /// <summary>Whether its state is an <see cref="IDurableState"/>.</summary>
+    public bool IsDurable { get; init; }
+
     /// <summary>The record of what the replica has applied.</summary>
     public RecordFile File => file;
 

@@ -1,5 +1,6 @@
 using System.Buffers;
 using Sampan.Base;
+using Sampan.GroupAccess;
 using Sampan.Json;
 using Sampan.Machine;
 using Sampan.Model;
@@ -12,10 +13,9 @@ namespace Sampan.Guarding;
 /// The state machine of an application's state. It applies commands as <see cref="CommandStateMachine{TState}"/> does,
 /// and makes sure that neither a restart nor new code changes what they have done.
 /// </summary>
-internal sealed class GuardedMachine<TState> : IGuardedStateMachine
+internal sealed class GuardedMachine<TState> : IGuardedStateMachine, ITypedMachine<TState>
     where TState : class, new()
 {
-    private const int ChecksMax = 4;
     private const int InspectedMax = 4096;
 
     private readonly CommandSet<TState> _commands;
@@ -42,7 +42,7 @@ internal sealed class GuardedMachine<TState> : IGuardedStateMachine
         _keeper = new StateKeeper<TState>(Inner, commands, rules, trust, host) { KeepsHistory = _replay.IsPending };
     }
 
-    /// <summary>The state and its sessions.</summary>
+    /// <inheritdoc/>
     public CommandStateMachine<TState> Inner { get; }
 
     /// <inheritdoc/>
@@ -298,14 +298,8 @@ internal sealed class GuardedMachine<TState> : IGuardedStateMachine
         var isRepeated = _trust.Facts.Checks is [.., var before] && before.LastIndex == last;
         var json = isRepeated ? null : _keeper.Inspect().Json;
         var digest = json is null ? new([]) : IsLarge ? null : _keeper.DigestOf(json.Bytes);
-        _trust.Change(facts => facts with
-        {
-            Checks =
-            [
-                .. facts.Checks.Where((one, i) => i > facts.Checks.Count - ChecksMax || (one.IsOwn && !isOwn)),
-                new StateCheck(index, last, _trust.CommandBytes, isOwn, isRepeated ? facts.Checks[^1].Digest : digest),
-            ],
-        });
+        _trust.Change(facts => facts.With(
+            new StateCheck(index, last, _trust.CommandBytes, isOwn, isRepeated ? facts.Checks[^1].Digest : digest)));
         if (json is not null && digest is null)
         {
             _host.RunAside(() => Complete(last, _keeper.DigestOf(json.Bytes, new JsonScan(_commands.StateJson))));

@@ -3,6 +3,8 @@ namespace Sampan.Guarding;
 /// <summary>What a replica knows about its state, beside its <see cref="Trust"/>.</summary>
 internal sealed record ReplicaFacts
 {
+    private const int ChecksMax = 4;
+
     /// <summary>Whether the replicas differ, although this one serves. It is stored.</summary>
     public bool Differs { get; init; }
 
@@ -29,4 +31,10 @@ internal sealed record ReplicaFacts
 
     /// <summary>The first finding about the classes or commands of the application; null if there is none.</summary>
     public string? Mismatch { get; init; }
+
+    /// <summary>Adds a check, and forgets old ones, except the latest that this replica has proposed.</summary>
+    public ReplicaFacts With(StateCheck check) => this with
+    {
+        Checks = [.. Checks.Where((one, i) => i > Checks.Count - ChecksMax || (one.IsOwn && !check.IsOwn)), check],
+    };
 }

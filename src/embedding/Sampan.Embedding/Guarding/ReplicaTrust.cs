@@ -26,6 +26,9 @@ internal sealed class ReplicaTrust(GuardRules rules, IGuardHost host)
     /// <summary>The memory of the state's objects, as the latest scan of its JSON has measured it.</summary>
     public long ObjectBytes { get; set; }
 
+    /// <summary>How long the latest digest of a state on disk has taken.</summary>
+    public TimeSpan DigestTime { get; set; }
+
     /// <summary>Whether the group has applied a command with an ID, so that its members need that format.</summary>
     public bool HasIds { get; set; }
 

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using Sampan.Base;
 using Sampan.Composition;
+using Sampan.Durability;
 using Sampan.GroupAccess;
 using Sampan.Health;
 using Sampan.Json;
@@ -44,6 +45,7 @@ internal sealed class StateGuards : IDisposable
         Losses = new(text => log.StoreWarning(text), options.ReleaseDefaults) { NamesEnums = () => enums.IsOn };
         Shapes = new ShapeCheck(host, Losses);
         Ids = new IdAdmission(host);
+        OnDisk = new DurableStates(host, environment.Files, options.FullDataPath, log);
         _build = new(() => BuildId.Of(types()));
         host.Questions.Answer(Question.Digest, Answer);
 
@@ -81,6 +83,9 @@ internal sealed class StateGuards : IDisposable
     /// <summary>Admits commands with an ID.</summary>
     public IdAdmission Ids { get; }
 
+    /// <summary>The states that keep their data on disk.</summary>
+    public DurableStates OnDisk { get; }
+
     /// <summary>The <see cref="GuardedGroup.Problem"/> of each group that has one, the worst first.</summary>
     public IEnumerable<(string Text, bool IsUnready)> Problems => All.Select(group => group.Problem)
         .OfType<(string Text, bool IsUnready)>().OrderByDescending(problem => problem.IsUnready)
@@ -92,7 +97,7 @@ internal sealed class StateGuards : IDisposable
     public GuardedGroup? Find(GroupId group) => _groups.GetValueOrDefault(group);
 
     /// <summary>Creates a state machine.</summary>
-    public IStateMachine Create<TState>(GroupId id, CommandSet<TState> commands)
+    public IStateMachine Create<TState>(GroupId id, CommandSet<TState> commands, IServiceProvider? services)
         where TState : class, new()
     {
         var rules = new GuardRules
@@ -117,10 +122,9 @@ internal sealed class StateGuards : IDisposable
                 _ => StateKeeper<TState>.CopyBytes,
             },
         };
-        var group = new GuardedGroup(id, rules, FileOf(id), this, _host);
-        var record = rules.IsRecovered ? group.File.Read() : null;
-        var machine = new GuardedMachine<TState>(commands, rules, group.Trust, group, record);
-        _opened += rules.IsRecovered ? machine.Open : null;
+        var isDurable = CommandSet<TState>.IsDurable;
+        var group = new GuardedGroup(id, rules, FileOf(id), this, _host) { IsDurable = isDurable };
+        var machine = isDurable ? OnDisk.Create(group, commands, services) : CreateInMemory(group, commands);
         _groups[id] = group;
         Due.Add(group);
         return machine;
@@ -201,13 +205,22 @@ internal sealed class StateGuards : IDisposable
     /// <summary>Closes the files, after the store has stopped.</summary>
     public void Dispose() => All.ToList().ForEach(group => group.File.Dispose());
 
+    private GuardedMachine<TState> CreateInMemory<TState>(GuardedGroup group, CommandSet<TState> commands)
+        where TState : class, new()
+    {
+        var record = group.Rules.IsRecovered ? group.File.Read() : null;
+        var machine = new GuardedMachine<TState>(commands, group.Rules, group.Trust, group, record);
+        _opened += group.Rules.IsRecovered ? machine.Open : null;
+        return machine;
+    }
+
     private static async Task SaveAsync(GuardedGroup group)
     {
         try
         {
-            // The state machine records the orderly stop, even if its snapshot is current.
+            // The state machine records the orderly stop, even if its snapshot is current. A state on disk commits.
             await group.WakeAsync(CancellationToken.None).ConfigureAwait(false);
-            if (group.Running is { Status.AppliedIndex: > 0 } raft
+            if (group is { IsDurable: false, Running: { Status.AppliedIndex: > 0 } raft }
                 && (group.Trust.CommandBytes > 0 || group.Trust.Facts.HasInitialValues))
             {
                 await raft.TakeSnapshotAsync(CancellationToken.None).ConfigureAwait(false);
@@ -252,7 +265,7 @@ internal sealed class StateGuards : IDisposable
         foreach (var group in Memory.Update(objectBytes, largestJsonBytes) ? Due.List() : [])
         {
             var measured = group.Trust.Facts.Checks is [.., var last] ? last.CommandBytes : 0;
-            if (group.Trust.CommandBytes > measured && group.Running is { } raft)
+            if (group.Trust.CommandBytes > measured && group is { IsDurable: false, Running: { } raft })
             {
                 _host.Jobs.Begin("measure a state", group.Id.Value, limit =>
                     GuardedGroup.TryProposeAsync(raft, RequestFormat.EncodeCheck(proposer: 0), limit));

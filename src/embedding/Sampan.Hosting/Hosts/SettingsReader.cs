@@ -17,7 +17,8 @@ internal static class SettingsReader
         nameof(SampanOptions.GroupsMax), nameof(SampanOptions.RequestTimeout), nameof(SampanOptions.LeaseReads),
         nameof(SampanOptions.Certificates), nameof(SampanOptions.Strict), nameof(SampanOptions.Priorities),
         nameof(SampanOptions.SpreadLeaders), nameof(SampanOptions.SnapshotBytesPerSecond),
-        nameof(SampanOptions.Defaults), nameof(SampanOptions.AcceptChanges),
+        nameof(SampanOptions.Defaults), nameof(SampanOptions.AcceptChanges), nameof(SampanOptions.SnapshotInterval),
+        nameof(SampanOptions.SnapshotLogBytes),
     ];
 
     private static readonly string[] _certificateNames =
@@ -101,14 +102,22 @@ internal static class SettingsReader
                 options.SpreadLeaders = FlagOf(setting);
                 break;
             case nameof(SampanOptions.SnapshotBytesPerSecond):
-                options.SnapshotBytesPerSecond = Quantities.ParseBytes(TextOf(setting))
-                    ?? throw Wrong(setting, setting.Value, "a size like 20MiB");
+                options.SnapshotBytesPerSecond = SizeOf(setting);
+                break;
+            case nameof(SampanOptions.SnapshotLogBytes):
+                options.SnapshotLogBytes = SizeOf(setting);
+                break;
+            case nameof(SampanOptions.SnapshotInterval):
+                options.SnapshotInterval = DurationOf(setting);
                 break;
             default:
                 options.Certificates = CertificatesOf(setting);
                 break;
         }
     }
+
+    private static long SizeOf(IConfigurationSection setting) =>
+        Quantities.ParseBytes(TextOf(setting)) ?? throw Wrong(setting, setting.Value, "a size like 20MiB");
 
     // An array, or "1, 2, 3" in a variable or an argument.
     private static void ReadFounders(SampanOptions options, IConfigurationSection setting)

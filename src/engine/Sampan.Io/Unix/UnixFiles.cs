@@ -29,6 +29,9 @@ internal sealed class UnixFiles : SystemFiles
     }
 
     /// <inheritdoc/>
+    public override bool TryLink(string from, string to) => LibC.Link(from, to) == 0;
+
+    /// <inheritdoc/>
     public override void Rename(string from, string to)
     {
         if (LibC.Rename(from, to) == 0)

@@ -25,6 +25,11 @@ internal static partial class Kernel32
     [return: MarshalAs(UnmanagedType.Bool)]
     public static partial bool Move(string from, string to, uint flags);
 
+    /// <summary>CreateHardLinkW.</summary>
+    [LibraryImport(Library, EntryPoint = "CreateHardLinkW", StringMarshalling = StringMarshalling.Utf16)]
+    [return: MarshalAs(UnmanagedType.Bool)]
+    public static partial bool CreateHardLink(string name, string existing, nint security);
+
     /// <summary>Deletes a file.</summary>
     [LibraryImport(
         Library, EntryPoint = "DeleteFileW", SetLastError = true, StringMarshalling = StringMarshalling.Utf16)]

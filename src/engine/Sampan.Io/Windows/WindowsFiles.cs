@@ -90,6 +90,10 @@ internal sealed class WindowsFiles : SystemFiles
     }
 
     /// <inheritdoc/>
+    public override bool TryLink(string from, string to) =>
+        Kernel32.CreateHardLink(LongPath.Of(to), LongPath.Of(from), security: 0);
+
+    /// <inheritdoc/>
     public override void Rename(string from, string to)
     {
         // Windows reports a name in use as a missing permission, which would be taken for a conflict.

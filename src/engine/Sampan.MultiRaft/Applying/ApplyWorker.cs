@@ -237,7 +237,15 @@ internal sealed class ApplyWorker : IWorker
             queue.HasLongWork &= !work.IsLong;
         }
 
-        if (!queue.IsFailed && queue.Guarded?.EndStep() == true)
+        if (!queue.IsFailed && queue.Guarded is not null && MachineCall.Try(queue, EndStep) is { } thrown)
+        {
+            Fail(queue, $"the state machine failed after index {queue.Applied.Index}: {thrown.Message}", thrown);
+        }
+    }
+
+    private static void EndStep(ApplyQueue queue)
+    {
+        if (queue.Guarded?.EndStep() == true)
         {
             queue.Host.Mailbox.Complete(
                 queue.Host.Slot, queue.Applied.Index, static (slot, index) => slot.StateWanted(index));

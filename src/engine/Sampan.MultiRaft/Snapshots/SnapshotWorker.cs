@@ -25,6 +25,7 @@ internal sealed class SnapshotWorker : IWorker, IRecordWaiter
     private readonly SnapshotSender _sender;
     private readonly SnapshotReceiver _receiver;
     private readonly StateCopies _copies;
+    private readonly PreparedJobs _prepared;
 
     // Limited: one job per group, one transfer per replica and direction, and frames within the window.
     private readonly Mailbox<Mail> _mailbox = new();
@@ -57,6 +58,7 @@ internal sealed class SnapshotWorker : IWorker, IRecordWaiter
         _sender = new SnapshotSender(options, storage, attached, frames, clock);
         _receiver = new SnapshotReceiver(options, storage, attached, frames, clock, _register);
         _copies = new StateCopies(storage, _register, _sender, options.ElectionTimeout);
+        _prepared = new PreparedJobs(options.ElectionTimeout);
     }
 
     /// <inheritdoc/>
@@ -192,6 +194,7 @@ internal sealed class SnapshotWorker : IWorker, IRecordWaiter
         }
 
         _taken.Clear();
+        TakePrepared();
         WriteNextPart();
         foreach (var queue in _disk.TakeDue(_clock.Now))
         {
@@ -212,6 +215,7 @@ internal sealed class SnapshotWorker : IWorker, IRecordWaiter
         var receives = RunReceiver();
         var sends = _sender.Run();
         var checks = Instant.Min(_copies.NextDue, _writeChecks.TryPeek(out var next) ? next.Due : Instant.Never);
+        checks = Instant.Min(checks, _prepared.NextDue(_clock.Now));
         return _jobs.Count > 0 || sends || receives
             ? Instant.Zero
             : Instant.Min(Instant.Min(_disk.RetryAt, checks), Instant.Min(_sender.NextDue, _receiver.NextDue));
@@ -224,7 +228,7 @@ internal sealed class SnapshotWorker : IWorker, IRecordWaiter
     public void End(Action<string> warning)
     {
         var held = new Leftovers(warning);
-        foreach (var job in _jobs.Concat(_marking.Values).Where(job => !job.IsWritten))
+        foreach (var job in _jobs.Concat(_prepared.Waiting).Concat(_marking.Values).Where(job => !job.IsWritten))
         {
             held.Release(job.Sink);
             held.Release(job.Writer);
@@ -239,6 +243,7 @@ internal sealed class SnapshotWorker : IWorker, IRecordWaiter
         }
 
         _jobs.Clear();
+        _prepared.Clear();
         _marking.Clear();
         _taken.Clear();
     }
@@ -252,9 +257,34 @@ internal sealed class SnapshotWorker : IWorker, IRecordWaiter
             _disk.Forget(job.Queue);
             Drop(job, RaftErrorCode.UnknownGroup, Removed);
         }
-        else
+        else if (!_prepared.MaybeAdd(job))
         {
             _jobs.Enqueue(job);
+        }
+    }
+
+    private void TakePrepared()
+    {
+        while (_prepared.TakeEnded(_clock.Now) is var (job, failure))
+        {
+            if (failure is null)
+            {
+                _jobs.Enqueue(job);
+                continue;
+            }
+
+            Drop(job, RaftErrorCode.Unavailable, failure);
+            _applyWorkers?.Enqueue(new ApplyWork(job.Queue) { SnapshotEnd = SnapshotEnd.Failed });
+        }
+
+        if (_prepared.Waiting.Count > 0)
+        {
+            ReportProgress();
+        }
+
+        while (_prepared.TakeRetry(_clock.Now) is { } queue)
+        {
+            _applyWorkers?.Enqueue(new ApplyWork(queue) { SnapshotEnd = SnapshotEnd.TryAgain });
         }
     }
 
@@ -302,7 +332,7 @@ internal sealed class SnapshotWorker : IWorker, IRecordWaiter
         if (_reportDue <= _clock.Now)
         {
             _reportDue = _clock.Now.After(_reportInterval);
-            foreach (var job in _jobs)
+            foreach (var job in _jobs.Concat(_prepared.Waiting))
             {
                 ReportProgress(job.Queue.Host);
             }
@@ -314,7 +344,7 @@ internal sealed class SnapshotWorker : IWorker, IRecordWaiter
     {
         Invariant.Holds(job.Sink is not null);
         job.IsWritten = true;
-        job.LengthBytes = job.Sink.LengthBytes;
+        job.LengthBytes = job.Sink.LengthBytes + ((job.Writer as IPreparedWriter)?.AttachedBytes ?? 0);
         job.Sink.Dispose();
         _disk.Overcame(job.Queue);
         DisposeWriter(job);
@@ -457,6 +487,7 @@ internal sealed class SnapshotWorker : IWorker, IRecordWaiter
             Drop(job, RaftErrorCode.UnknownGroup, Removed);
         }
 
+        _prepared.TakeAll(group).ForEach(job => Drop(job, RaftErrorCode.UnknownGroup, Removed));
         _disk.Forget(group);
         _copies.Forget(group);
         _sender.EndGroup(group);
@@ -482,7 +513,7 @@ internal sealed class SnapshotWorker : IWorker, IRecordWaiter
             DisposeWriter(job);
         }
 
-        var outcome = code is RaftErrorCode.NoSpace or RaftErrorCode.Poisoned
+        var outcome = code is RaftErrorCode.NoSpace or RaftErrorCode.Poisoned or RaftErrorCode.Unavailable
             ? RequestOutcome.NotApplied
             : RequestOutcome.Unknown;
         foreach (var request in job.Requests)

@@ -89,6 +89,10 @@ internal sealed class SnapshotGroup
     public bool HasState(LogId last) =>
         Array.Exists(Volatile.Read(ref _published), stored => stored.Meta.Last == last && stored.HasState);
 
+    /// <summary>The same for an index, in whatever term.</summary>
+    public bool HasStateAt(ulong index) =>
+        Array.Exists(Volatile.Read(ref _published), stored => stored.Meta.Last.Index == index && stored.HasState);
+
     /// <summary>
     /// Cleans up the snapshots of the previous process run at the start; see <see cref="ISnapshotStorage.Recover"/>.
     /// </summary>

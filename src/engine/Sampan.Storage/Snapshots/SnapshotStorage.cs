@@ -100,6 +100,9 @@ public sealed class SnapshotStorage : ISnapshotStorage
     /// <inheritdoc/>
     public void DeleteAll(GroupId group) => Of(group).DeleteAll();
 
+    /// <summary>Whether there is a complete snapshot at this index that contains the state. Any thread.</summary>
+    internal bool HasStateAt(GroupId group, ulong index) => Of(group).HasStateAt(index);
+
     private SnapshotGroup Of(GroupId group) =>
         _groups.GetOrAdd(group, static (id, storage) => new SnapshotGroup(storage._files, storage._root, id), this);
 }

@@ -56,6 +56,13 @@ internal sealed class KillableFiles(IFileSystem files) : IFileSystem
     }
 
     /// <inheritdoc/>
+    public bool TryLink(string from, string to)
+    {
+        Check("link", to);
+        return files.TryLink(from, to);
+    }
+
+    /// <inheritdoc/>
     public void DeleteFile(string path)
     {
         Check("unlink", path);
