@@ -25,6 +25,7 @@ public sealed class LivesTests(Simulator simulator)
 
     [Theory]
     [InlineData("embedded", 8)]
+    [InlineData("disk", 3)]
     [InlineData("deployments", 4)]
     [InlineData("releases", 4)]
     [InlineData("ledger", 6)]

@@ -16,6 +16,7 @@ internal static class Program
         "ledger" => Ledger.Run,
         "deployments" => Deployments.Deployer.Run,
         "releases" => Deployments.Maintainer.Run,
+        "disk" => Operator.RunOnDisk,
         _ => Operator.Run,
     };
 

@@ -22,6 +22,8 @@ internal sealed class Application(World world)
 
     public SampanOptions Settings { get; set; } = new() { Defaults = "0.3", DataPath = DataPath };
 
+    public IJournals Journals { get; set; } = IJournals.InMemory;
+
     public ulong Version { get; private set; }
 
     public ulong[] Ids => [.. Members.Select(member => member.Id)];
@@ -41,7 +43,7 @@ internal sealed class Application(World world)
     /// <summary>Lists an instance with a new ID, but does not start it.</summary>
     public Instance Add()
     {
-        _all.Add(new Instance(world, (ulong)_all.Count + 1));
+        _all.Add(new Instance(world, (ulong)_all.Count + 1) { Journals = Journals });
         Members.Add(_all[^1]);
         Members.ForEach(member => member.Running?.SetStores(Addresses));
         return _all[^1];
@@ -57,7 +59,7 @@ internal sealed class Application(World world)
     /// <summary>Later starts declare one more group, which the current members found.</summary>
     public void Release()
     {
-        Groups.Add(++Version, new Receipts(world, Version));
+        Groups.Add(++Version, new Receipts(world, Version, Journals));
         Settings = Settings with { Founders = Ids };
     }
 
@@ -101,14 +103,14 @@ internal sealed class Application(World world)
         foreach (var member in world.Shuffle(Members))
         {
             world.Repeat(
-                $"create group {tenant}", () => member.Call(store => store.Groups<Journal>().CreateAsync(tenant, Ids)));
+                $"create group {tenant}", () => member.Call(store => Journals.CreateAsync(store, tenant, Ids)));
         }
 
-        Groups.Add(tenant, new Receipts(world, tenant));
+        Groups.Add(tenant, new Receipts(world, tenant, Journals));
         if (Groups.Remove(tenant - TenantsMax))
         {
             world.Repeat($"delete group {tenant - TenantsMax}", () =>
-                world.Choose(Members).Call(store => store.Groups<Journal>().DeleteAsync(tenant - TenantsMax)));
+                world.Choose(Members).Call(store => Journals.DeleteAsync(store, tenant - TenantsMax)));
         }
 
         AssertServes(Members);
@@ -132,7 +134,7 @@ internal sealed class Application(World world)
         world.Repeat($"change the members of group {group}", () => world.Choose(others).Call(async store =>
         {
             await Groups[group].WriteAsync(store);
-            var raft = store.Group<Journal>(group).Raft;
+            var raft = Journals.RaftOf(store, group);
             if (raft.Status.Configuration.IsJoint || !isDone(raft.Status.Configuration))
             {
                 await raft.ChangeMembershipAsync(change, CancellationToken.None);

@@ -24,19 +24,16 @@ internal sealed class Instance(World world, ulong id)
     /// <summary>The settings of its key-value store; null if it has none.</summary>
     public PlacementOptions? Placement { get; init; }
 
+    public IJournals Journals { get; init; } = IJournals.InMemory;
+
     /// <summary>The store, after its start has returned.</summary>
     public SampanStore? Running { get; private set; }
 
     /// <summary>Begins the start of a version that declares the groups from 1 to <paramref name="version"/>.</summary>
     public void Start(SampanOptions options, ulong version)
     {
-        var groups = new SampanGroups();
-        groups.AddGroups<Journal>(FirstTenant, 999).Command<Journal.Append>("append");
-        for (var group = 1UL; group <= version; group++)
-        {
-            groups.AddGroup<Journal>(group).Command<Journal.Append>("append");
-        }
-
+        var groups = new SampanGroups { Services = new Services(Computer.Files) };
+        Journals.Declare(groups, version);
         if (Placement is { } placement)
         {
             var keys = Computer.Keys;
@@ -124,5 +121,10 @@ internal sealed class Instance(World world, ulong id)
         }
 
         Running = process.IsAlive ? store : Running;
+    }
+
+    private sealed class Services(Io.IFileSystem files) : IServiceProvider
+    {
+        public object GetService(Type serviceType) => files;
     }
 }

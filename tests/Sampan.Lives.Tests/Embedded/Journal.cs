@@ -1,7 +1,7 @@
 namespace Sampan.Lives.Tests.Embedded;
 
 /// <summary>The state of each group: the numbers of its commands, in their order.</summary>
-internal sealed class Journal
+internal class Journal
 {
     public List<int> Entries { get; set; } = [];
 

@@ -20,6 +20,13 @@ internal sealed class Operator(World world, Application application)
 
     public static void Run(World world) => new Operator(world, Application.In(world)).Live();
 
+    public static void RunOnDisk(World world)
+    {
+        var application = Application.In(world);
+        application.Journals = IJournals.OnDisk;
+        new Operator(world, application).Live();
+    }
+
     public void Live()
     {
         application.Settings.Defaults = world.Choose(["0.2", "0.3", "0.3"]);

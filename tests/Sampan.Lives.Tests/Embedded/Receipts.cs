@@ -4,7 +4,7 @@ using Sampan.MultiRaft.Abstractions;
 namespace Sampan.Lives.Tests.Embedded;
 
 /// <summary>Writes to one group, and checks its journals against the answers.</summary>
-internal sealed class Receipts(World world, ulong group)
+internal sealed class Receipts(World world, ulong group, IJournals journals)
 {
     private const int BurstSteps = 4;
 
@@ -45,7 +45,7 @@ internal sealed class Receipts(World world, ulong group)
             return;
         }
 
-        if (!await store.Group<Journal>(group).ReadAsync(state => state.Entries.Contains(number)))
+        if (!await journals.ReadAsync(store, group, state => state.Entries.Contains(number)))
         {
             _refused.Add(number);
         }
@@ -59,7 +59,7 @@ internal sealed class Receipts(World world, ulong group)
         _repeated = world.Random.Chance(1, 3) || _repeated == 0 ? ++_lastNumber : _repeated;
         var number = _repeated;
         var id = new CommandId($"payment-{number}", TimeSpan.FromDays(1));
-        var position = await store.Group<Journal>(group).ProposeAsync(new Journal.Append(number), id);
+        var position = await journals.AppendAsync(store, group, number, id);
         if (!_acknowledged.TryAdd(position, number) && _acknowledged[position] != number)
         {
             world.Fail($"Two histories: the ID of {number} has the result {position} in group {group}.");
@@ -72,7 +72,7 @@ internal sealed class Receipts(World world, ulong group)
     public async Task<int[]> ReadAsync(SampanStore store)
     {
         var expected = _acknowledged.ToArray();
-        var entries = await store.Group<Journal>(group).ReadAsync(state => state.Entries.ToArray());
+        var entries = await journals.ReadAsync(store, group, state => state.Entries.ToArray());
         if (Array.Exists(expected, one => entries.ElementAtOrDefault(one.Key) != one.Value)
             || entries.Except(_refused).Count() != entries.Length)
         {
@@ -100,7 +100,7 @@ internal sealed class Receipts(World world, ulong group)
         var first = _end;
         try
         {
-            var position = await store.Group<Journal>(group).ProposeAsync(new Journal.Append(number), cancellation);
+            var position = await journals.AppendAsync(store, group, number, cancellation);
             world.CheckThread();
             if (position < first || !_acknowledged.TryAdd(position, number))
             {
