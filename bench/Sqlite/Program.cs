@@ -47,7 +47,8 @@ foreach (var (name, _) in variants)
 {
     var rate = MedianOf(name, result => result.Rate);
     var cpu = MedianOf(name, result => result.Microseconds);
-    Console.WriteLine(string.Create(CultureInfo.InvariantCulture, $"| {name} | {rate:N0} | {rate / alone:F2} | {cpu:F0} |"));
+    Console.WriteLine(
+        string.Create(CultureInfo.InvariantCulture, $"| {name} | {rate:N0} | {rate / alone:F2} | {cpu:F0} |"));
 }
 
 await Task.WhenAll(one.Concat(three).Select(store => store.DisposeAsync().AsTask()));

@@ -1,4 +1,5 @@
 using Microsoft.AspNetCore.Builder;
+using Microsoft.Extensions.DependencyInjection;
 using Sampan.AspNetCore.Tests;
 
 namespace Sampan.Cli.Tests;
@@ -17,8 +18,8 @@ public sealed class GroupCommandTests : IDisposable
         var hosts = await StoreHost.StartAsync(_folder, count: 3, founders: 1);
         try
         {
-            var snapshots = Path.Combine(hosts[0].Store.Options.FullDataPath, "snapshots", "1");
-            await hosts[0].Store.Raft.List()[0].ReadAsync(new GroupAccess.Barrier(), default, default);
+            var snapshots = Path.Combine(_folder, "store-1", "snapshots", "1");
+            await hosts[0].Services.GetRequiredService<SampanStore>().Group<Counter>(1).ReadAsync(_ => 0);
             Assert.False(Directory.Exists(snapshots));
             Assert.Equal("Store 1 has taken a snapshot of group 1.", await RunAsync("snapshot"));
             Assert.Single(Directory.GetDirectories(snapshots));

@@ -45,8 +45,8 @@ public sealed class Ledger : IComparableState
             Run(sql, key, value ?? []);
         }
 
-        _transaction!.Commit();
-        _transaction = _db!.BeginTransaction();
+        _transaction?.Commit();
+        _transaction = _db?.BeginTransaction();
     }
 
     public Action<CancellationToken> BeginCheckpoint(string directory)
@@ -54,7 +54,7 @@ public sealed class Ledger : IComparableState
         var frozen = Freeze();
         return _ =>
         {
-            using var source = frozen.Connection!;
+            using var source = frozen.Connection!; // It is null only after the transaction.
             using var copy = Connect(Directory.CreateDirectory(directory).FullName);
             source.BackupDatabase(copy);
         };

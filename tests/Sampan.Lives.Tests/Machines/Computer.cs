@@ -57,6 +57,9 @@ internal sealed class Computer(World world, ulong number) : IWorkerAlarm, ILogge
 
     public SimulatedFileSystem Files { get; private set; } = new(world.Random.Fork());
 
+    /// <summary>How long a checkpoint, a digest or the installation of a snapshot takes.</summary>
+    public TimeSpan LargeStateTime { get; set; }
+
     public SimulatedProcess? Process { get; private set; }
 
     private bool IsFull => (Process?.Now ?? world.Timeline.Now) < _full.Until;
@@ -98,7 +101,7 @@ internal sealed class Computer(World world, ulong number) : IWorkerAlarm, ILogge
                 },
             },
             Listen = (options, _, events) => _connections = new Connections(world, this, options, events),
-            RunBlockingAsync = (_, call, _) => RunBlockingAsync(process, call),
+            RunBlockingAsync = (name, call, _) => RunBlockingAsync(process, name, call),
 
             // A simulated round runs at once, and its thread is then busy for the time that the round has taken.
             FindOpenRound = _ => process.SlotOf("log-writer")?.EndedAt is { } end && end > world.Timeline.Now
@@ -219,8 +222,13 @@ internal sealed class Computer(World world, ulong number) : IWorkerAlarm, ILogge
     }
 
     // The call shares memory with the workers, so it runs at a moment at which none of them is ahead in time.
-    private async Task<bool> RunBlockingAsync(SimulatedProcess process, Func<bool> call)
+    private async Task<bool> RunBlockingAsync(SimulatedProcess process, string name, Func<bool> call)
     {
+        if (name is "large-state" && LargeStateTime > TimeSpan.Zero)
+        {
+            await Task.Delay(LargeStateTime, process.Clock);
+        }
+
         do
         {
             await Task.Delay(TimeSpan.FromMilliseconds(1) + world.UpTo(0.05), process.Clock);

@@ -5,7 +5,7 @@ using Sampan.Base;
 
 namespace Sampan.Robustness.Tests.Sqlite;
 
-/// <summary>Clients that retry each payment on any instance until it is acknowledged, and keep their own books.</summary>
+/// <summary>Clients that retry each payment on any instance until it succeeds, and keep their own books.</summary>
 internal sealed class Payers : IDisposable
 {
     private const int Accounts = 20;

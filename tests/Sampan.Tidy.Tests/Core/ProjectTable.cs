@@ -58,7 +58,7 @@ internal static class ProjectTable
         },
         new("Storage", ProjectKind.Worker, ["Base", "Model", "Io", "MultiRaft.Abstractions"], FirstEventId: 4000)
         {
-            Friends = ["Server", "Fuzz.Tests"],
+            Friends = ["Server", "Store", "Fuzz.Tests"],
         },
         new("Transport", ProjectKind.Async, ["Base", "Model", "MultiRaft.Abstractions"], FirstEventId: 5000)
         {

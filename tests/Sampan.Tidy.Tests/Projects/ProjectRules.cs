@@ -23,6 +23,7 @@ internal static class ProjectRules
         "DotNext.Net.Cluster", "dotnet-etcd", "Google.Protobuf", "Grpc.Net.Client", "Grpc.Core.Api", "Grpc.Net.Common",
         "Microsoft.Diagnostics.NETCore.Client", "Microsoft.Diagnostics.Tracing.TraceEvent", "Selenium.WebDriver",
         "Npgsql", "OpenTelemetry.Extensions.Hosting", "Consul", "Microsoft.EntityFrameworkCore.Sqlite",
+        "Microsoft.Data.Sqlite",
         "Npgsql.EntityFrameworkCore.PostgreSQL", "Microsoft.AspNetCore.Mvc.Testing", "Aspire.Hosting.Testing",
         "Microsoft.Extensions.Caching.Hybrid",
         "RabbitMQ.Client", "Streamiz.Kafka.Net", "MySqlConnector", "Microting.EntityFrameworkCore.MySql",

@@ -31,7 +31,7 @@ public sealed class SamplePackages : IAsyncLifetime
     [
         "Trips/Trips", "Trips/Trips.Tests", "Counter", "EmbeddedKv", "Elector", "Grains", "Invoices", "KeyValues",
         "Orders/Orders", "Orders/Payments", "Orders/AppHost", "Cells/Gateway", "Cells/Shop", "EveryPart", "Reminders",
-        "Wallet",
+        "Wallet", "ReplicatedSqlite/Ledger", "ReplicatedSqlite/Ledger.Tests",
     ];
 
     private readonly string _folder = Directory.CreateTempSubdirectory("sampan-samples-").FullName;

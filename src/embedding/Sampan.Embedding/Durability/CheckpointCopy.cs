@@ -3,7 +3,7 @@ using Sampan.MultiRaft.Abstractions;
 
 namespace Sampan.Durability;
 
-/// <summary>Builds the directory from which the state of a snapshot is opened. The current state stays as it is.</summary>
+/// <summary>Builds the directory with the state of a snapshot. The current state stays as it is.</summary>
 internal sealed class CheckpointCopy(StateFolder folder, ISnapshotSource snapshot)
 {
     private readonly byte[] _buffer = new byte[HashedFile.PartBytes];

@@ -41,12 +41,16 @@ internal sealed class DurableMachine<TState> : IDurableMachine, ITypedMachine<TS
 
     /// <summary>Opens the state of a group, or throws what the application's code throws.</summary>
     public DurableMachine(
-        CommandSet<TState> commands, GuardedGroup group, StateFolder folder, StoreHost host, IServiceProvider services)
+        CommandSet<TState> commands,
+        GuardedGroup group,
+        StateFolder folder,
+        StoreHost host,
+        DurableStateContext context)
     {
         _group = group;
         _folder = folder;
         _host = host;
-        _context = new DurableStateContext { Directory = folder.StatePath, Group = group.Id.Value, Services = services };
+        _context = context;
         Inner = new(commands, new SessionTable { TracksAddedIds = true }) { Losses = group.Rules.Losses };
         _results = new ResultTotals(commands.Json);
         _records = new StateRecords(Inner.Sessions, _results);
@@ -121,7 +125,8 @@ internal sealed class DurableMachine<TState> : IDurableMachine, ITypedMachine<TS
     public void Read(ReadContext context, ReadOnlyMemory<byte> query) => Inner.Read(context, query);
 
     /// <summary>Freezes the state for a backup.</summary>
-    public ISnapshotWriter BeginSnapshot() => Freeze(index: 0) ?? throw new InvalidOperationException(SnapshotObjection);
+    public ISnapshotWriter BeginSnapshot() =>
+        Freeze(index: 0) ?? throw new InvalidOperationException(SnapshotObjection);
 
     /// <inheritdoc/>
     public ISnapshotWriter? TryBeginSnapshot() => Freeze(_records.Index);

@@ -8,7 +8,7 @@ using Sampan.MultiRaft.Abstractions;
 
 namespace Sampan.Durability;
 
-/// <summary>The states on disk of a store: their directories, their state machines and their jobs. Any thread.</summary>
+/// <summary>The states on disk of a store, with their directories and jobs. Any thread.</summary>
 internal sealed class DurableStates(StoreHost host, IFileSystem files, string dataPath, Log log)
     : IAttachedFiles, IDisposable
 {
@@ -16,11 +16,18 @@ internal sealed class DurableStates(StoreHost host, IFileSystem files, string da
     private readonly ConcurrentDictionary<GroupId, (IDurableMachine Machine, GuardedGroup Group)> _open = new();
 
     /// <summary>Opens the state of a group.</summary>
-    public IStateMachine Create<TState>(GuardedGroup group, CommandSet<TState> commands, IServiceProvider? services)
+    public IStateMachine Create<TState>(GuardedGroup group, CommandSet<TState> commands, SampanGroups declared)
         where TState : class, new()
     {
         Close(group.Id);
-        var machine = new DurableMachine<TState>(commands, group, FolderOf(group.Id), host, services ?? new NoServices());
+        var folder = FolderOf(group.Id);
+        var context = new DurableStateContext
+        {
+            Directory = folder.StatePath,
+            Group = group.Id.Value,
+            Services = declared.Services ?? new NoServices(),
+        };
+        var machine = new DurableMachine<TState>(commands, group, folder, host, context);
         _open[group.Id] = (machine, group);
         return machine;
     }
@@ -101,10 +108,5 @@ internal sealed class DurableStates(StoreHost host, IFileSystem files, string da
 
             return false;
         }
-    }
-
-    private sealed class NoServices : IServiceProvider
-    {
-        public object? GetService(Type serviceType) => null;
     }
 }

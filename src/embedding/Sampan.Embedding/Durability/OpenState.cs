@@ -58,7 +58,7 @@ internal sealed class OpenState(IDurableState state, GuardedGroup group, StateFo
         });
     }
 
-    /// <summary>Ends the work on frozen data, and disposes the instance without a commit. Can be called again.</summary>
+    /// <summary>Ends the work on frozen data, and disposes the instance. Can be called again.</summary>
     public void Dispose()
     {
         if (!_isDisposed)

@@ -23,7 +23,7 @@ internal sealed class StateRecords(SessionTable sessions, ResultTotals results)
     /// <summary>The time of the entry at <see cref="Index"/>.</summary>
     public long TimeTicks { get; set; }
 
-    /// <summary>Replaces everything with what a state has stored, or throws an <see cref="InvalidDataException"/>.</summary>
+    /// <summary>Loads the records of a state, or throws an <see cref="InvalidDataException"/>.</summary>
     public void Load(IDurableState state)
     {
         _byEnd.Clear();

@@ -70,7 +70,7 @@ internal sealed class TypedRange<TState>(
     {
         private DurableStates? OnDisk => CommandSet<TState>.IsDurable ? application?.Guards?.OnDisk : null;
 
-        public IStateMachine Create(GroupId group) => application?.Guards?.Create(group, commands, application.Services)
+        public IStateMachine Create(GroupId group) => application?.Guards?.Create(group, commands, application)
             ?? new CommandStateMachine<TState>(commands) { Observer = observer };
 
         public void Delete(GroupId group)

@@ -97,7 +97,7 @@ internal sealed class StateGuards : IDisposable
     public GuardedGroup? Find(GroupId group) => _groups.GetValueOrDefault(group);
 
     /// <summary>Creates a state machine.</summary>
-    public IStateMachine Create<TState>(GroupId id, CommandSet<TState> commands, IServiceProvider? services)
+    public IStateMachine Create<TState>(GroupId id, CommandSet<TState> commands, SampanGroups declared)
         where TState : class, new()
     {
         var rules = new GuardRules
@@ -124,7 +124,7 @@ internal sealed class StateGuards : IDisposable
         };
         var isDurable = CommandSet<TState>.IsDurable;
         var group = new GuardedGroup(id, rules, FileOf(id), this, _host) { IsDurable = isDurable };
-        var machine = isDurable ? OnDisk.Create(group, commands, services) : CreateInMemory(group, commands);
+        var machine = isDurable ? OnDisk.Create(group, commands, declared) : CreateInMemory(group, commands);
         _groups[id] = group;
         Due.Add(group);
         return machine;

@@ -101,6 +101,16 @@ internal static class SettingsReader
             case nameof(SampanOptions.SpreadLeaders):
                 options.SpreadLeaders = FlagOf(setting);
                 break;
+            default:
+                ApplyRest(options, name, setting);
+                break;
+        }
+    }
+
+    private static void ApplyRest(SampanOptions options, string name, IConfigurationSection setting)
+    {
+        switch (name)
+        {
             case nameof(SampanOptions.SnapshotBytesPerSecond):
                 options.SnapshotBytesPerSecond = SizeOf(setting);
                 break;

@@ -79,7 +79,7 @@ internal sealed class Stock : IComparableState
         Faults.Open.TryRemove(Directory, out _);
     }
 
-    /// <summary>Whether this is the replica on a store of a <see cref="TestCluster"/>.</summary>
+    /// <summary>Whether this is the replica on a store of a <c>TestCluster</c>.</summary>
     public bool IsOn(ulong store) => Directory.Contains($"store-{store}", StringComparison.Ordinal);
 
     /// <summary>Adds to a number, and returns the sum. The padding fills the log.</summary>

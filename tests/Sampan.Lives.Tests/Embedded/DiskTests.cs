@@ -1,0 +1,34 @@
+using Sampan.Lives.Tests.Machines;
+
+namespace Sampan.Lives.Tests.Embedded;
+
+/// <summary>A state on disk can be so large that its checkpoint takes minutes.</summary>
+[Collection(Simulator.Shared)]
+public sealed class DiskTests(Simulator simulator)
+{
+    [Fact]
+    public Task A_new_member_waits_for_its_checkpoint() => simulator.RunAsync(world => Add(world, isUnderWay: false));
+
+    [Fact]
+    public Task A_new_member_waits_for_the_checkpoint_of_an_operator() =>
+        simulator.RunAsync(world => Add(world, isUnderWay: true));
+
+    private static void Add(World world, bool isUnderWay)
+    {
+        var application = Application.In(world);
+        application.Journals = IJournals.OnDisk;
+        new Operator(world, application).Found(members: 1);
+        var leader = application.Members[0];
+        var group = leader.Running!.Group<DiskJournal>(1);
+        var added = application.Add();
+        application.Start(added);
+        leader.Computer.LargeStateTime = added.Computer.LargeStateTime = TimeSpan.FromMinutes(2);
+        _ = isUnderWay ? group.Raft.TakeSnapshotAsync(CancellationToken.None).AsTask() : null;
+
+        var adding = group.AddMemberAsync(added.Id);
+        world.Pass(TimeSpan.FromMinutes(3));
+        Assert.False(adding.IsCompleted, $"{adding.Exception}");
+        world.RunUntil(() => adding.IsCompleted, TimeSpan.FromMinutes(5));
+        Assert.True(adding.IsCompletedSuccessfully, $"{adding.Exception}");
+    }
+}
