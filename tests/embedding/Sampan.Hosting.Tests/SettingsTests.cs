@@ -51,6 +51,17 @@ public sealed class SettingsTests
     }
 
     [Fact]
+    public void The_distance_between_snapshots_is_read_and_checked()
+    {
+        var options = Read("""{ "SnapshotInterval": "1h", "SnapshotLogBytes": "1MiB" }""");
+        Assert.Equal(TimeSpan.FromHours(1), options.SnapshotInterval);
+        Assert.Equal(1 << 20, options.SnapshotLogBytes);
+        Assert.Throws<ArgumentException>("SnapshotLogBytes", (options with { SnapshotLogBytes = 100 }).Validate);
+        options.SnapshotInterval = TimeSpan.FromMilliseconds(5);
+        Assert.Throws<ArgumentException>("SnapshotInterval", options.Validate);
+    }
+
+    [Fact]
     public void Null_and_empty_parts_are_defaults()
     {
         var options = Read("""{ "Cluster": null, "Stores": {}, "Founders": [], "Certificates": null }""");

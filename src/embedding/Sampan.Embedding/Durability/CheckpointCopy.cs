@@ -21,6 +21,20 @@ internal sealed class CheckpointCopy(StateFolder folder, ISnapshotSource snapsho
             + "group, and copy the data with commands.");
         _files.DeleteDirectory(folder.NextPath);
         folder.EnsureDirectory(folder.NextPath);
+        try
+        {
+            Fill(list);
+        }
+        catch
+        {
+            // The log must not lack the space until the next start.
+            _files.DeleteDirectory(folder.NextPath);
+            throw;
+        }
+    }
+
+    private void Fill(CheckpointList list)
+    {
         var checkpoint = folder.PathOf(new CheckpointId(snapshot.Meta.Last.Index, list.Token));
         foreach (var file in list.Files)
         {

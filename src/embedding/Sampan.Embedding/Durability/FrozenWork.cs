@@ -26,7 +26,10 @@ internal sealed class FrozenWork(Action<CancellationToken> work, CancellationTok
             if (!_hasBegun)
             {
                 _hasBegun = true;
-                _failure = UserCode.Try(() => work(_needless.Token));
+
+                // A canceled function may return early, so its files or its digest do not count.
+                _failure = UserCode.Try(() => work(_needless.Token))
+                    ?? UserCode.Try(_needless.Token.ThrowIfCancellationRequested);
                 HasEnded = true;
             }
 

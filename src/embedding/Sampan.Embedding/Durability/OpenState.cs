@@ -49,7 +49,9 @@ internal sealed class OpenState(IDurableState state, GuardedGroup group, StateFo
         group.RunAside(() =>
         {
             var begin = host.Time.GetTimestamp();
-            Report("compute its digest", work.Run());
+            var failure = work.Run();
+            Report("compute its digest", failure);
+            digest = failure is null ? digest : new StateDigest([]);
             group.Trust.DigestTime = host.Time.GetElapsedTime(begin);
             group.Trust.Change(facts => facts with
             {

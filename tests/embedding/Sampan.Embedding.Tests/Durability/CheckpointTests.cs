@@ -72,6 +72,19 @@ public sealed class CheckpointTests : IDisposable
         Assert.Throws<StorageDamagedException>(() => source.Read("../state/a", 0, new byte[1]));
     }
 
+    [Fact]
+    public void Canceled_work_runs_once_and_fails_even_if_it_returns()
+    {
+        var runs = 0;
+        using (var work = new FrozenWork(_ => runs++, default))
+        {
+            work.Cancel();
+            Assert.IsType<OperationCanceledException>(work.Run());
+        }
+
+        Assert.Equal(1, runs);
+    }
+
     [Theory]
     [InlineData("..")]
     [InlineData("../a")]
