@@ -2,6 +2,7 @@ using System.Text;
 using Sampan.Base;
 using Sampan.Load.Kit;
 using Sampan.MultiRaft.Abstractions;
+using Sampan.Placement.State;
 using static Sampan.KeyWrite;
 
 namespace Sampan.Load.Regions;
@@ -13,7 +14,7 @@ internal sealed class RangeLoads(RegionRun run, RegionCluster cluster)
     private const int Regions = 24, Callers = 1024;
     private const string Gets = "`TransactAsync` with 2 gets and 2 writes";
     private const string Scans = "`TransactAsync` with a scan of 10 keys and 2 writes";
-    private const string Alone = "Puts", BesideScan = "Puts beside a scan", BesideSnapshot = "Puts beside a snapshot";
+    private const string Alone = "Puts", BesideSnapshot = "Puts beside a snapshot";
 
     private readonly KeyValueStore _store = cluster.Store;
     private readonly byte[] _value = new byte[100];
@@ -26,18 +27,13 @@ internal sealed class RangeLoads(RegionRun run, RegionCluster cluster)
         await loads.FillAsync();
         await loads.NoteMemoryAsync("customer/00");
         await loads.NoteMemoryAsync("customer/");
-
-        // The first round warms up.
-        for (var round = 0; round <= run.Runs; round++)
-        {
-            var add = round > 0 ? run.Add : (Action<string, Sample>)((_, _) => { });
-            add(Gets, await cluster.MeasureAsync(Callers, loads.GetAndWriteAsync, run.WaitAsync(run.Duration)));
-            add(Scans, await cluster.MeasureAsync(Callers, loads.ScanAndWriteAsync, run.WaitAsync(run.Duration)));
-            add(Alone, await cluster.MeasureAsync(Callers, loads.PutAsync, run.WaitAsync(run.Duration)));
-            add(BesideScan, await loads.PutWhileReadingAsync(ReadConsistency.Linearizable));
-            add(BesideSnapshot, await loads.PutWhileReadingAsync(ReadConsistency.Snapshot));
-        }
-
+        await loads.AlternateAsync(
+            (Gets, () => cluster.MeasureAsync(Callers, loads.GetAndWriteAsync, run.WaitAsync(run.Duration))),
+            (Scans, () => cluster.MeasureAsync(Callers, loads.ScanAndWriteAsync, run.WaitAsync(run.Duration))));
+        await loads.AlternateAsync(
+            (BesideSnapshot, loads.PutDuringSnapshotAsync),
+            (Alone, () => cluster.MeasureAsync(Callers, loads.PutAsync, run.WaitAsync(run.Duration))));
+        await loads.NoteSplitAsync();
         return
         [
             Compare(Scans, Gets, 0.5), Compare(BesideSnapshot, Alone, 0.8),
@@ -64,6 +60,34 @@ internal sealed class RangeLoads(RegionRun run, RegionCluster cluster)
         }
     }
 
+    // The first round warms up.
+    private async Task AlternateAsync(params (string Name, Func<Task<Sample>> MeasureAsync)[] workloads)
+    {
+        for (var round = 0; round <= run.Runs; round++)
+        {
+            foreach (var (name, measureAsync) in workloads)
+            {
+                var sample = await measureAsync();
+                if (round > 0)
+                {
+                    run.Add(name, sample);
+                }
+            }
+        }
+    }
+
+    private async Task NoteSplitAsync()
+    {
+        var begin = run.Time.GetTimestamp();
+        var split = cluster.ChangeAsync(KeyOf(0), Goal.OfSplit(0));
+        var sample = await cluster.MeasureAsync(
+            callers: 1,
+            async (_, _) => await _store.ScanAsync("customer/", ReadConsistency.Snapshot).FirstAsync(),
+            split);
+        run.Add("The first key of a snapshot during a split, 1 caller", sample);
+        run.Note($"The split took {run.Time.GetElapsedTime(begin).TotalSeconds:F1} s.");
+    }
+
     private async Task NoteMemoryAsync(string prefix)
     {
         var (count, members, caller) = (0, 0L, 0L);
@@ -80,19 +104,20 @@ internal sealed class RangeLoads(RegionRun run, RegionCluster cluster)
     }
 
     // The puts last as long as one reading of all keys.
-    private Task<Sample> PutWhileReadingAsync(ReadConsistency consistency)
+    private Task<Sample> PutDuringSnapshotAsync()
     {
         return cluster.MeasureAsync(Callers, PutAsync, ReadAsync());
 
         async Task ReadAsync()
         {
             var begin = run.Time.GetTimestamp();
-            if (await _store.ScanAsync("customer/", consistency).CountAsync(run.Cancellation) is not Keys and var count)
+            var count = await _store.ScanAsync("customer/", ReadConsistency.Snapshot).CountAsync(run.Cancellation);
+            if (count != Keys)
             {
                 throw new InvalidDataException($"a scan has {count} keys");
             }
 
-            run.Note($"{consistency}: all keys in {run.Time.GetElapsedTime(begin).TotalSeconds:F1} s beside the puts.");
+            run.Note($"A snapshot took {run.Time.GetElapsedTime(begin).TotalSeconds:F1} s beside the puts.");
         }
     }
 

@@ -96,9 +96,8 @@ public sealed class StoredFormatTests
             .ToArray();
 
         Assert.Equal(
-            "NotHere Done Done Done Done ConditionFailed Done Done",
+            "NotHere Done Done Done ConditionFailed Done Done",
             string.Join(' ', results.Select(result => result.Status)));
-        Assert.Equal("d", TestRegion.Text(Assert.Single(results[1].Found).Key));
         Assert.Equal(("3", 0L), (region.Get("f"), region.Machine.Deadlines.ViewTicks));
     }
 

@@ -13,19 +13,18 @@ internal sealed class RangeCheck(KeyRange range, KeyRevision[] keys, bool isOfSt
     /// <summary>Whether the function has scanned it through the store.</summary>
     public bool IsOfStore => isOfStore;
 
-    /// <summary>Returns the operations for the parts of the range, which are in ascending order.</summary>
-    public IEnumerable<WriteOperation> Divide(List<KeyRange> parts)
+    /// <summary>Returns the operation that checks the range, or a piece of it.</summary>
+    public WriteOperation Check(in KeyRange piece)
     {
-        var next = 0;
-        foreach (var part in parts)
+        using var digest = new RangeDigest();
+        foreach (var (key, revision) in keys)
         {
-            using var digest = new RangeDigest();
-            for (; next < keys.Length && part.IsBeforeEnd(keys[next].Key.Span); next++)
+            if (piece.Contains(key.Span))
             {
-                digest.Add(keys[next].Key.Span, keys[next].Revision);
+                digest.Add(key.Span, revision);
             }
-
-            yield return WriteOperation.CheckRange(part, digest.Count, digest.Finish());
         }
+
+        return WriteOperation.CheckRange(piece, digest.Count, digest.Finish());
     }
 }

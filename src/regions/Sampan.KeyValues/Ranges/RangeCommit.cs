@@ -11,10 +11,8 @@ namespace Sampan.Ranges;
 internal sealed class RangeCommit(
     WriteCoordinator coordinator, UsageChecks usage, IReadOnlyList<RangeCheck> checks, CancellationToken cancellation)
 {
-    private readonly RangeWrite _write = new(coordinator, cancellation);
-
     /// <summary>The checks of the ranges, and then the other operations. The result refers to these.</summary>
-    public WriteOperation[] Operations => _write.Operations;
+    public WriteOperation[] Operations { get; private set; } = [];
 
     /// <summary>
     /// Executes a write if the ranges are unchanged. If they cannot be protected, nothing is written: it then throws,
@@ -27,11 +25,11 @@ internal sealed class RangeCommit(
             return GiveUp("it has more than 1,024 reads, scans and writes");
         }
 
+        Operations = [.. checks.Select(check => check.Check(check.Range)), .. writes];
+        var ranges = new RangeDivision(coordinator.Router, Operations, (index, piece) => checks[index].Check(piece));
         try
         {
-            var result = await _write.RunAsync(
-                () => checks.SelectMany(check => check.Divide(_write.Cut(check.Range))).Concat(writes))
-                .ConfigureAwait(false);
+            var result = await coordinator.WriteAsync(ranges, cancellation).ConfigureAwait(false);
             return result.Status == RegionStatus.TooLarge && Operations[result.Failed].ReadsRange
                 ? GiveUp("its ranges have more than 16 MiB in one region")
                 : result;
@@ -51,10 +49,10 @@ internal sealed class RangeCommit(
     // The user has just read this key, so only an earlier release refuses its check.
     private async Task<bool> AcceptsRangesAsync()
     {
-        var check = new RangeCheck(KeyRange.Of(Operations[0].Key.Span), [], isOfStore: false);
+        var check = checks[0].Check(KeyRange.Of(checks[0].Range.Start.Span));
         try
         {
-            await coordinator.Router.WriteAsync([.. check.Divide([check.Range])], cancellation).ConfigureAwait(false);
+            await coordinator.Router.WriteAsync([check], cancellation).ConfigureAwait(false);
             return true;
         }
         catch (RaftException failure)

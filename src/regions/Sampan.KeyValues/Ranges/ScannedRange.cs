@@ -46,24 +46,28 @@ internal sealed class ScannedRange(KeyScan scan, bool isOfStore)
     {
         lock (_gate)
         {
-            var keys = _keys.ToArray();
-            if (scan.IsBack)
-            {
-                Array.Reverse(keys);
-            }
-
-            if (_isComplete)
-            {
-                return new RangeCheck(scan.Range, keys, isOfStore);
-            }
-
-            if (_last is not { } last)
+            if (FindConsumed() is not { } consumed || RangeDivision.Fit(consumed) is not { } range)
             {
                 return null;
             }
 
-            var reached = scan.IsBack ? KeyRange.From(last) : KeyRange.Between(default, KeyRange.Of(last.Span).End);
-            return new RangeCheck(scan.Range.Within(reached), keys, isOfStore);
+            return new RangeCheck(range, scan.IsBack ? [.. Enumerable.Reverse(_keys)] : [.. _keys], isOfStore);
         }
+    }
+
+    private KeyRange? FindConsumed()
+    {
+        if (_isComplete)
+        {
+            return scan.Range;
+        }
+
+        if (_last is not { } last)
+        {
+            return null;
+        }
+
+        return scan.Range.Within(
+            scan.IsBack ? KeyRange.From(last) : KeyRange.Between(default, KeyRange.Of(last.Span).End));
     }
 }

@@ -4,6 +4,7 @@ using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Placement;
 using Sampan.Regions.Machine.Format;
+using Sampan.Regions.Machine.Moves;
 using Sampan.Regions.Machine.Ranges;
 using Sampan.Regions.Machine.Transactions;
 using Sampan.Regions.Machine.Writes;
@@ -56,13 +57,16 @@ internal sealed class SnapshotScan(WriteCoordinator coordinator)
 
     private async Task FreezeAsync(KeyScan scan, CancellationToken cancellation)
     {
-        var write = new RangeWrite(coordinator, cancellation);
+        if (RangeDivision.Fit(scan.Range.Copy()) is not { } range)
+        {
+            return;
+        }
+
+        var ranges = new RangeDivision(coordinator.Router, [Freeze(range)], (_, piece) => Freeze(piece));
         RegionResult result;
         try
         {
-            result = await write.RunAsync(
-                () => write.Cut(scan.Range).Select(keys => WriteOperation.FreezeRange(keys, _id)))
-                .ConfigureAwait(false);
+            result = await coordinator.WriteAsync(ranges, cancellation).ConfigureAwait(false);
         }
         catch (RaftException failure) when (failure.Outcome == RequestOutcome.Unknown)
         {
@@ -70,11 +74,16 @@ internal sealed class SnapshotScan(WriteCoordinator coordinator)
             throw new RaftException(failure.Code, RequestOutcome.NotApplied, failure.Message, failure);
         }
 
-        foreach (var (operation, found) in write.Operations.Zip(KeyValueStore.RequireDone(result).Found))
+        _views.AddRange(KeyValueStore.RequireDone(result).Found
+            .Select(view => (new GroupId(view.Revision), KeyScan.Of(view.Key, view.Value, scan.Kind).Range)));
+        _views.Sort(static (one, other) => one.Keys.Start.Span.SequenceCompareTo(other.Keys.Start.Span));
+        if (scan.IsBack)
         {
-            _views.Insert(scan.IsBack ? 0 : _views.Count, (new GroupId(found.Revision), operation.Keys));
+            _views.Reverse();
         }
     }
+
+    private WriteOperation Freeze(in KeyRange range) => WriteOperation.FreezeRange(range, _id);
 
     private async ValueTask<RegionResult> ReadPageAsync(
         GroupId region, KeyScan rest, int keysMax, CancellationToken cancellation)

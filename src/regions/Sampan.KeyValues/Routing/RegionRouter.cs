@@ -5,6 +5,7 @@ using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Placement;
 using Sampan.Regions.Machine.Format;
+using Sampan.Regions.Machine.Moves;
 using Sampan.Regions.Machine.Routing;
 using Sampan.Regions.Machine.Transactions;
 using Sampan.Regions.Machine.Writes;
@@ -54,13 +55,15 @@ internal sealed class RegionRouter
     /// <param name="send">Sends the request to a region. It may be called again after <c>NotHere</c> only.</param>
     /// <param name="consistency">How routes are read. A local read must not need a majority for them.</param>
     /// <param name="cancellation">Ends the wait, not the request.</param>
+    /// <param name="range">A range that begins with the key. If only its beginning moves, the result says so.</param>
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     public async ValueTask<RegionResult> SendAsync<TRequest>(
         ReadOnlyMemory<byte> key,
         TRequest request,
         Func<RegionClient, TRequest, CancellationToken, ValueTask<RegionResult>> send,
         ReadConsistency consistency,
-        CancellationToken cancellation)
+        CancellationToken cancellation,
+        KeyRange? range = null)
     {
         var region = Find(key.Span) ?? await ReadOwnerAsync(key, consistency, cancellation).ConfigureAwait(false)
             ?? RegionNumber.ToGroup(RegionNumber.First);
@@ -75,7 +78,7 @@ internal sealed class RegionRouter
                     return result;
                 }
 
-                if (report.Serves(key.Span))
+                if (report.Serves(key.Span) || (range is { } keys && IsCut(keys, region, report)))
                 {
                     Learn(new RegionRoute(region, report.Range, report.Version));
                     return result;
@@ -127,7 +130,8 @@ internal sealed class RegionRouter
             (Bytes: step.Encode(), step.Command),
             static (region, encoded, ended) => region.StepAsync(encoded.Bytes, encoded.Command, ended),
             ReadConsistency.Linearizable,
-            cancellation);
+            cancellation,
+            step.Operations is [{ ReadsRange: true } first, ..] ? first.Keys : null);
 
     /// <inheritdoc cref="RegionBatches.TryDefer"/>
     public bool TryDefer(TransactionStep step) =>
@@ -224,6 +228,11 @@ internal sealed class RegionRouter
             $"No region served the key \"{KeyText.Of(key.Span)}\" within {_requestTimeout}: it is moving, or its "
             + "region is unavailable.");
     }
+
+    // A region that only delays a request reports a move to itself.
+    private static bool IsCut(in KeyRange range, GroupId region, in RegionReport report) =>
+        report.Move is { } move && move.Target != region && move.Chunk.Contains(range.Start.Span)
+        && range.EndsAfter(move.Chunk);
 
     // A new cluster at the same addresses has other regions, whose lower versions the table would never accept.
     private void Renew()

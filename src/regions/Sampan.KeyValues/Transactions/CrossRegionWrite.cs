@@ -1,4 +1,5 @@
 using Sampan.MultiRaft.Abstractions;
+using Sampan.Ranges;
 using Sampan.Regions.Machine.Format;
 using Sampan.Regions.Machine.State;
 using Sampan.Regions.Machine.Transactions;
@@ -24,6 +25,9 @@ internal sealed class CrossRegionWrite(
     private readonly long _startTicks = coordinator.NextStartTicks();
     private readonly int _home = coordinator.ChooseHome(operations);
 
+    // Divides a write with ranges; otherwise null.
+    private RangeDivision? _ranges;
+
     // The time of a home that has refused a deadline.
     private long _homeTicks;
 
@@ -40,7 +44,20 @@ internal sealed class CrossRegionWrite(
     /// write has waited too long for a permit; <c>Failed</c> is then the position of its busy key, or -1. Exceptions
     /// would be too slow for that in an overload.
     /// </summary>
-    public async Task<RegionResult> RunAsync(List<List<int>> positions)
+    public Task<RegionResult> RunAsync(List<List<int>> positions) =>
+        RunAsync(() => positions.ConvertAll(part => WritePart.Of(part, _writes)));
+
+    /// <summary>
+    /// The same for a write with ranges, whose result is never <c>NotHere</c>. The result has what the pieces of the
+    /// ranges have found, in any order.
+    /// </summary>
+    public Task<RegionResult> RunAsync(RangeDivision ranges)
+    {
+        _ranges = ranges;
+        return RunAsync(ranges.Divide);
+    }
+
+    private async Task<RegionResult> RunAsync(Func<List<WritePart>> divide)
     {
         var busy = coordinator.Permits.FindBusy(_writes.Select(static write => new Bytes(write.Key)));
         while (true)
@@ -56,11 +73,9 @@ internal sealed class CrossRegionWrite(
                     return new RegionResult { Status = RegionStatus.Queued, Failed = position };
                 }
 
-                var others = positions.ConvertAll(part => new Part(part, _writes));
-                var home = others[positions.FindIndex(part => part.Contains(_home))];
-                others.Remove(home);
+                var others = divide();
                 _id = coordinator.NextId();
-                var last = await AttemptAsync(home, others).ConfigureAwait(false);
+                var last = await AttemptAsync(others).ConfigureAwait(false);
                 if (last.Result.Status is not (RegionStatus.Yield or RegionStatus.Queued or RegionStatus.Aborted))
                 {
                     // A write that fails changes no key, so others like it can run at the same time.
@@ -101,71 +116,118 @@ internal sealed class CrossRegionWrite(
         return permit;
     }
 
-    // Returns the part whose result ends the attempt.
-    private async ValueTask<Part> AttemptAsync(Part home, List<Part> others)
+    // Returns the part whose result ends the attempt. The list then has the other parts.
+    private async ValueTask<WritePart> AttemptAsync(List<WritePart> others)
     {
+        var home = TakeHome(others);
         try
         {
-            if (await PrepareAsync(others).ConfigureAwait(false) is { } refused)
+            for (var delay = TimeSpan.Zero; ; delay = RegionRouter.Next(delay))
             {
-                return refused;
-            }
+                var last = await PrepareAsync(others).ConfigureAwait(false)
+                    ?? await DecideAsync(home, others).ConfigureAwait(false);
+                if (_ranges is null || last.Result.Status != RegionStatus.NotHere)
+                {
+                    return last;
+                }
 
-            // An earlier operation may fail too, and the result names the first one.
-            var failed = others.Exists(static part => part.HasFailed)
-                ? others.Where(static part => part.HasFailed).MinBy(static part => part.Failed)
-                : null;
-            if (failed?.Failed == 0)
-            {
-                return failed;
+                var parts = _ranges.DivideAgain(home, _writes[_home].Key);
+                await WaitForMoveAsync(parts, delay).ConfigureAwait(false);
+                home = TakeHome(parts);
+                others.AddRange(parts);
             }
-
-            var step = PlanDecision(home, others, commits: failed is null);
-            await SendAsync(home, step).ConfigureAwait(false);
-            while (home.Result.Status == RegionStatus.Wait)
-            {
-                await PauseAsync(home).ConfigureAwait(false);
-                await SendAsync(home, step).ConfigureAwait(false);
-            }
-
-            return failed is not null
-                && (home.Result.Status == RegionStatus.Done || (home.HasFailed && home.Failed > failed.Failed))
-                    ? failed
-                    : home;
         }
         finally
         {
+            WritePart.Replace(others);
             Complete(home, others);
         }
     }
 
-    // Returns a part that could not get its intents; null if all have them.
-    private async ValueTask<Part?> PrepareAsync(List<Part> parts)
+    private WritePart TakeHome(List<WritePart> parts)
     {
-        while (true)
+        var position = parts.FindIndex(part => part.Has(_home, _writes[_home].Key.Span));
+        var home = parts[position];
+        parts.RemoveAt(position);
+        return home;
+    }
+
+    // Returns the part with the first operation that has failed, or otherwise the home.
+    private async ValueTask<WritePart> DecideAsync(WritePart home, List<WritePart> others)
+    {
+        // An earlier operation may fail too, and the result names the first one.
+        var failed = others.Exists(static part => part.HasFailed)
+            ? others.Where(static part => part.HasFailed).MinBy(static part => part.Failed)
+            : null;
+        if (failed?.Failed == 0)
         {
-            await (parts is [var only] ? PrepareAsync(only) : Task.WhenAll(parts.Select(PrepareAsync)))
-                .ConfigureAwait(false);
-            parts = parts.FindAll(static part => !part.MayHaveEffect);
-            if (!parts.TrueForAll(static part => part.Result.Status == RegionStatus.Wait) || parts.Count == 0)
+            return failed;
+        }
+
+        var step = PlanDecision(home, others, commits: failed is null);
+        await SendAsync(home, step).ConfigureAwait(false);
+        while (home.Result.Status == RegionStatus.Wait)
+        {
+            await PauseAsync(home).ConfigureAwait(false);
+            await SendAsync(home, step).ConfigureAwait(false);
+        }
+
+        return failed is not null
+            && (home.Result.Status == RegionStatus.Done || (home.HasFailed && home.Failed > failed.Failed))
+                ? failed
+                : home;
+    }
+
+    // Returns a part that could not get its intents; null if all have them.
+    private async ValueTask<WritePart?> PrepareAsync(List<WritePart> all)
+    {
+        for (var parts = all.FindAll(static part => !part.MayHaveEffect); parts.Count > 0;)
+        {
+            await PrepareEachAsync(parts, TimeSpan.Zero).ConfigureAwait(false);
+            WritePart.Replace(all);
+            parts = all.FindAll(static part => !part.MayHaveEffect);
+            if (parts.Find(static part => part.Result.Status != RegionStatus.Wait) is { } refused)
             {
-                return parts.Find(static part => part.Result.Status != RegionStatus.Wait);
+                return refused;
             }
 
-            await PauseAsync(parts[0]).ConfigureAwait(false);
+            if (parts.Count > 0)
+            {
+                await PauseAsync(parts[0]).ConfigureAwait(false);
+            }
+        }
+
+        return null;
+    }
+
+    private Task PrepareEachAsync(List<WritePart> parts, TimeSpan delay) =>
+        parts is [var only] ? PrepareAsync(only, delay) : Task.WhenAll(parts.Select(one => PrepareAsync(one, delay)));
+
+    // During a split, a chunk of the range is moving at nearly every moment. So the other parts keep their intents.
+    private async Task PrepareAsync(WritePart part, TimeSpan delay)
+    {
+        var step = new TransactionStep(TransactionStepKind.Prepare, _id)
+        {
+            Home = _writes[_home].Key,
+            ChangesHome = _writes[_home].IsChange,
+            StartTicks = _startTicks,
+            DeadlineTicks = _homeTicks,
+            Operations = part.Operations,
+        };
+        await SendAsync(part, step).ConfigureAwait(false);
+        if (_ranges is not null && part.Result.Status == RegionStatus.NotHere)
+        {
+            part.Successors = _ranges.DivideAgain(part, home: null);
+            await WaitForMoveAsync(part.Successors, delay).ConfigureAwait(false);
+            await PrepareEachAsync(part.Successors, RegionRouter.Next(delay)).ConfigureAwait(false);
         }
     }
 
-    private Task PrepareAsync(Part part) => SendAsync(part, new TransactionStep(TransactionStepKind.Prepare, _id)
-    {
-        Home = _writes[_home].Key,
-        ChangesHome = _writes[_home].IsChange,
-        StartTicks = _startTicks,
-        DeadlineTicks = _homeTicks,
-        Operations = part.Operations,
-    });
+    // New parts are sent at once, before the next chunk moves.
+    private Task WaitForMoveAsync(List<WritePart> parts, TimeSpan delay) => coordinator.Router.WaitAsync(
+        parts[0].Operations[0].Key, begin, parts.Count > 1 ? TimeSpan.Zero : delay, cancellation);
 
-    private TransactionStep PlanDecision(Part home, List<Part> others, bool commits)
+    private TransactionStep PlanDecision(WritePart home, List<WritePart> others, bool commits)
     {
         var (deadline, revision, bytes, changed) = (long.MaxValue, 0UL, 0, new List<ReadOnlyMemory<byte>>(1));
         foreach (var part in others)
@@ -190,7 +252,7 @@ internal sealed class CrossRegionWrite(
     }
 
     // A step that was sent is not canceled, because its answer says which intents must be resolved, and how.
-    private async Task SendAsync(Part part, TransactionStep step)
+    private async Task SendAsync(WritePart part, TransactionStep step)
     {
         cancellation.ThrowIfCancellationRequested();
         try
@@ -213,7 +275,7 @@ internal sealed class CrossRegionWrite(
         }
     }
 
-    private void Complete(Part home, List<Part> others)
+    private void Complete(WritePart home, List<WritePart> others)
     {
         if (home is { MayHaveEffect: true, Result.Status: not RegionStatus.Done })
         {
@@ -233,7 +295,7 @@ internal sealed class CrossRegionWrite(
     }
 
     // The key is idle until the write that is next in line returns, so that one hardly pauses.
-    private Task PauseAsync(Part refused)
+    private Task PauseAsync(WritePart refused)
     {
         coordinator.Router.RequireTime(begin, _writes[refused.Failed].Key);
         var isQueued = refused.Result.Status == RegionStatus.Queued;
@@ -242,7 +304,7 @@ internal sealed class CrossRegionWrite(
         return Task.Delay(coordinator.DrawDelay(limit), coordinator.Time, cancellation);
     }
 
-    private RegionResult Combine(Part last, List<Part> others)
+    private RegionResult Combine(WritePart last, List<WritePart> others)
     {
         var result = last.Result;
         if (result.Status != RegionStatus.Done)
@@ -256,58 +318,15 @@ internal sealed class CrossRegionWrite(
             };
         }
 
+        if (_ranges is not null)
+        {
+            FoundKey[] pieces = [.. others.Append(last).SelectMany(static part => part.Result.Found)];
+            return new RegionResult { Status = RegionStatus.Done, Revision = result.Revision, Found = pieces };
+        }
+
         var found = new FoundKey[_writes.Length];
         last.CopyFound(found);
         others.ForEach(part => part.CopyFound(found));
         return new RegionResult { Status = RegionStatus.Done, Revision = result.Revision, Found = found };
-    }
-
-    /// <summary>The operations of an attempt in one region.</summary>
-    private sealed class Part
-    {
-        private static readonly RegionResult _unanswered = new() { Status = RegionStatus.Unchanged };
-
-        private readonly List<int> _positions;
-
-        public Part(List<int> positions, WriteOperation[] writes)
-        {
-            (_positions, Operations) = (positions, new WriteOperation[positions.Count]);
-            for (var i = 0; i < Operations.Length; i++)
-            {
-                Operations[i] = writes[positions[i]];
-            }
-        }
-
-        public WriteOperation[] Operations { get; }
-
-        public RegionResult Result { get; set; } = _unanswered;
-
-        // Whether it may have intents or, at the home, may have committed.
-        public bool MayHaveEffect { get; set; }
-
-        public bool HasFailed =>
-            Result.Status is RegionStatus.ConditionFailed or RegionStatus.NotANumber or RegionStatus.TooLarge;
-
-        // The position in the whole write of the operation that has failed or must wait.
-        public int Failed => _positions[Result.Failed];
-
-        public void AddKeys(List<ReadOnlyMemory<byte>> keys, bool hasChecks)
-        {
-            foreach (var operation in Operations)
-            {
-                if (hasChecks || operation.IsChange)
-                {
-                    keys.Add(operation.Key);
-                }
-            }
-        }
-
-        public void CopyFound(FoundKey[] found)
-        {
-            for (var i = 0; i < _positions.Count; i++)
-            {
-                found[_positions[i]] = Result.Found[i];
-            }
-        }
     }
 }

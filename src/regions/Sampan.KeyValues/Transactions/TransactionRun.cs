@@ -64,7 +64,7 @@ internal sealed class TransactionRun(
             var commit = new RangeCommit(coordinator, store.Usage, ranges, cancellation);
             if (await store.TryExecuteAsync(commit, writes).ConfigureAwait(false) is { } outcome)
             {
-                return HasCommitted(outcome, commit.Operations, reads + commit.Operations.Length - writes.Length);
+                return HasCommitted(outcome, commit.Operations, ranges.Count + reads);
             }
         }
 

@@ -1,5 +1,6 @@
 using Sampan.Base;
 using Sampan.MultiRaft.Abstractions;
+using Sampan.Ranges;
 using Sampan.Regions.Machine.Format;
 using Sampan.Regions.Machine.Writes;
 using Sampan.Routing;
@@ -49,6 +50,21 @@ internal sealed class WriteCoordinator
         writes.Length == 1
             ? Router.WriteAsync(writes, cancellation)
             : WriteSeveralAsync(writes, mayCross, cancellation);
+
+    /// <summary>Executes a write with ranges. Its result has what the pieces of the ranges have found.</summary>
+    public async Task<RegionResult> WriteAsync(RangeDivision ranges, CancellationToken cancellation)
+    {
+        var begin = Time.GetTimestamp();
+        if (ranges.Divide().Count == 1
+            && await Router.WriteAsync(ranges.Writes, cancellation).ConfigureAwait(false)
+                is { Status: not RegionStatus.NotHere } result)
+        {
+            return result;
+        }
+
+        var across = new CrossRegionWrite(this, ranges.Writes, begin, cancellation).RunAsync(ranges);
+        return RequireAdmitted(await across.WaitAsync(cancellation).ConfigureAwait(false), ranges.Writes);
+    }
 
     /// <summary>Whether a member refuses a command in this way if not all members know that command.</summary>
     public static bool MayNeedUpgrade(RaftException refusal) => refusal.Outcome == RequestOutcome.NotApplied

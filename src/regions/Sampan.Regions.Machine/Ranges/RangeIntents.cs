@@ -66,27 +66,25 @@ internal sealed class RangeIntents(TransactionTable table)
             Keys = [step.Operations[position].Operand],
         });
 
-    /// <summary>Removes the intents that a step names, and returns the first keys of the pieces that follow.</summary>
-    public FoundKey[] Resolve(TransactionStep step)
+    /// <summary>
+    /// Removes the intents of a write whose outcome is known, unless they are moving. Returns the first keys of the
+    /// pieces that follow them elsewhere.
+    /// </summary>
+    public FoundKey[] Resolve(RegionState state, UInt128 write)
     {
-        List<FoundKey>? following = null;
-        for (var i = table.RangeIntents.Length - 1; i >= 0; i--)
+        if (FindServed(state, write) is not { } found)
         {
-            var row = table.RangeIntents[i];
-            if (row.Id != step.Id || !step.Keys.Contains(row.Key, new ByteEquality()))
-            {
-                continue;
-            }
-
-            table.Remove(row);
-            if (IsContinued(row))
-            {
-                (following ??= []).Add(new FoundKey(row.Keys[0], 0, default));
-            }
+            return [];
         }
 
-        return following?.ToArray() ?? [];
+        found.ForEach(table.Remove);
+        var following = found.Where(IsContinued).Select(row => row.Keys[0]);
+        return [.. following.Where(key => !state.Report.Serves(key.Span)).Select(key => new FoundKey(key, 0, default))];
     }
+
+    /// <summary>The same for a step that is refused, whose result cannot name any following piece.</summary>
+    public void ResolveLastPieces(RegionState state, UInt128 write) =>
+        FindServed(state, write)?.FindAll(row => !IsContinued(row)).ForEach(table.Remove);
 
     /// <summary>Divides each intent that contains a key into two pieces, of which the second begins with it.</summary>
     public void Cut(RegionState state, ReadOnlyMemory<byte> key)
@@ -100,6 +98,20 @@ internal sealed class RangeIntents(TransactionTable table)
                 table.Add(state, PieceOf(row, key, row.Keys[0], IsContinued(row)));
             }
         }
+    }
+
+    private List<TransactionRow>? FindServed(RegionState state, UInt128 write)
+    {
+        List<TransactionRow>? found = null;
+        foreach (var row in table.RangeIntents)
+        {
+            if (row.Id == write && state.Report.Serves(row.Key.Span))
+            {
+                (found ??= []).Add(row);
+            }
+        }
+
+        return found;
     }
 
     private static bool IsContinued(TransactionRow row) => !row.Value.IsEmpty;

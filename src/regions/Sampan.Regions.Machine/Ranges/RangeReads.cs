@@ -17,14 +17,14 @@ internal sealed class RangeReads(GroupId region, RegionKeys keys, PendingChanges
     /// <summary>How much the checks have read. The caller resets it before each step.</summary>
     public long ScannedBytes { get; set; }
 
-    /// <summary>Executes an operation, and lists its intent. A frozen range finds the region as its revision.</summary>
+    /// <summary>Executes an operation, and lists its intent. A frozen range finds its bounds and its region.</summary>
     public RegionStatus Run(
         RegionState state, in WriteOperation operation, List<PlannedChange>? planned, out FoundKey found)
     {
         if (operation.Kind == OperationKind.FreezeRange)
         {
             views.Freeze(new ByteReader(operation.Value).UInt128(), operation.Keys, state.TimeTicks);
-            found = new FoundKey(default, region.Value, default);
+            found = new FoundKey(operation.Key, region.Value, operation.Operand);
             planned?.Add(new(RowKind.Range, operation.Key, default, state.NextExpiryTicks));
             return RegionStatus.Done;
         }

@@ -57,7 +57,7 @@ internal sealed class RegionTransactions(
             var revision = state.Revision;
             writer.Bytes = 0;
             writer.Ranges.ScannedBytes = 0;
-            results.Add(new FoundKey(default, 0, (FindRefusal(state, step) ?? Run(state, step)).Encode()));
+            results.Add(new FoundKey(default, 0, (Refuse(state, step) ?? Run(state, step)).Encode()));
             bytes += results[^1].Value.Length + writer.Bytes + (writer.Ranges.ScannedBytes / ScansPerResult);
             Invariant.Holds(MayChangeKeys(step) ? state.Revision >= revision : state.Revision == revision);
         }
@@ -68,6 +68,18 @@ internal sealed class RegionTransactions(
     private static bool MayChangeKeys(TransactionStep step) =>
         step.Kind is TransactionStepKind.Write or TransactionStepKind.Decide
         || step is { Kind: TransactionStepKind.Resolve, Revision: > 0 };
+
+    // The start of a range intent can be moving during a whole merge, so the rest does not wait for its first key.
+    private RegionResult? Refuse(RegionState state, TransactionStep step)
+    {
+        var refusal = FindRefusal(state, step);
+        if (refusal?.Status == RegionStatus.NotHere && step.Kind == TransactionStepKind.Resolve)
+        {
+            ranges.ResolveLastPieces(state, step.Id);
+        }
+
+        return refusal;
+    }
 
     private static RegionResult? FindRefusal(RegionState state, TransactionStep step)
     {
@@ -219,7 +231,7 @@ internal sealed class RegionTransactions(
             }
         }
 
-        return ranges.Resolve(step) is [_, ..] following
+        return ranges.Resolve(state, step.Id) is [_, ..] following
             ? new RegionResult { Status = RegionStatus.Done, Found = following }
             : _done;
     }
