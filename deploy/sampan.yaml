@@ -13,7 +13,7 @@ defaults: "0.3"
 # The message queue. For clients on this machine only, use 127.0.0.1.
 #listen-kafka-address: 10.0.0.1:9092
 
-# The receivers of alarms, and the dashboard at /ui/ of the client port.
+# The receivers of alarms, and the console at /ui/ of the client port.
 #alarm-file: /etc/sampan/alarms.json
 #enable-ui: true
 

@@ -114,6 +114,22 @@ public sealed class ConfigCommandTests(SharedClusters clusters) : IDisposable
     }
 
     [Fact]
+    public async Task An_export_has_the_shape_of_the_import_also_after_a_later_change()
+    {
+        _endpoint = (await clusters.GetAsync(ServerKind.Sampan)).Addresses[0].Authority;
+        var path = Path.Combine(_folder, "nested.json");
+        await File.WriteAllTextAsync(path, """{"Pay":{"Retries":3,"Hosts":["a"]}}""");
+        await RunAsync("import", "nested", path);
+        await RunAsync("set", "nested", "Pay:Retries=4");
+
+        var export = await RunAsync("get", "nested", "-w", "json", "--defaults", "0.4");
+
+        var compact = string.Concat(export.Where(one => !char.IsWhiteSpace(one)));
+        Assert.StartsWith("""{"Pay":{"Retries":4,"Hosts":["a"]},"$release":""", compact, StringComparison.Ordinal);
+        Assert.Contains("\"Pay:Retries\"", await RunAsync("get", "nested", "-w", "json"), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task An_export_is_imported_again_and_again_but_that_of_a_colleague_is_refused()
     {
         _endpoint = (await clusters.GetAsync(ServerKind.Sampan)).Addresses[0].Authority;

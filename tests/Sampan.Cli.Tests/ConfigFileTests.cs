@@ -37,7 +37,7 @@ public sealed class ConfigFileTests : IDisposable
         var path = Path.Combine(_folder, "many.json");
         var values = Enumerable.Range(0, 200_000).Select(number => $"\"{number}\":{number}");
         await File.WriteAllTextAsync(path, $"{{\"Empty\":{{}},\"A\":{{{string.Join(',', values)}}}}}");
-        var read = ConfigFile.Read(path);
+        var read = ConfigFile.Read(path).Values;
         Assert.Equal(200_000, read.Count);
         Assert.Contains(new KeyValuePair<string, string?>("A:7", "7"), read);
     }
@@ -56,7 +56,7 @@ public sealed class ConfigFileTests : IDisposable
         const string Text = "{\r\n  // \u4e2d\u6587\r\n  \"Greeting\": \"\u4f60\u597d\",\r\n}\r\n";
         var used = Encoding.GetEncoding(encoding);
         await File.WriteAllBytesAsync(path, [.. hasMark ? used.GetPreamble() : [], .. used.GetBytes(Text)]);
-        Assert.Equal([new("Greeting", "\u4f60\u597d")], ConfigFile.Read(path));
+        Assert.Equal([new("Greeting", "\u4f60\u597d")], ConfigFile.Read(path).Values);
     }
 
     [Fact]
@@ -66,7 +66,7 @@ public sealed class ConfigFileTests : IDisposable
         await File.WriteAllBytesAsync(path, [.. "{\n\"Greeting\": \""u8, 0xC4, 0xE3, 0xBA, 0xC3, .. "\"}"u8]);
         Assert.Equal(
             $"{path} is neither UTF-8 nor UTF-16 (line 2); save it as UTF-8.",
-            Record.Exception(() => ConfigFile.Read(path))?.Message);
+            Record.Exception(() => ConfigFile.Read(path).Values)?.Message);
     }
 
     [Fact]

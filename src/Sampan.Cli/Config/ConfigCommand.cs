@@ -107,7 +107,7 @@ internal static class ConfigCommand
         };
         format.AcceptOnlyFromAmong(Table, Json);
         var key = PrivateKey("Decrypts the secrets with this private key of a reader.");
-        var defaults = new DefaultsOption("adds $release to JSON that goes to a pipe too", ReleaseDefaults.Release04);
+        var defaults = new DefaultsOption("writes JSON to a pipe as it does to a file", ReleaseDefaults.Release04);
         var command = new ExplainedCommand(
             "get",
             "Shows the values of a document.",
@@ -128,7 +128,7 @@ internal static class ConfigCommand
                 parsed.GetValue(name),
                 parsed.GetValue(release),
                 string.Equals(parsed.GetValue(format), Json, StringComparison.Ordinal),
-                hasOrigin: defaults.Has(DefaultCase.ReleaseInExport, parsed) || ExportOrigin.IsFile(found.Output),
+                isExport: defaults.Has(DefaultCase.ReleaseInExport, parsed) || ExportOrigin.IsFile(found.Output),
                 parsed.GetValue(key)),
             cancellation));
         return command;

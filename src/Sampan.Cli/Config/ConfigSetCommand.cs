@@ -177,7 +177,7 @@ internal sealed class ConfigSetCommand
 
     private async Task ImportAsync(ConfigDocument document, ParseResult parsed, string path, bool isForced)
     {
-        var values = SettingNames.Sort(ConfigFile.Read(path));
+        var (values, shape) = ConfigFile.Read(path);
         values.Remove(ExportOrigin.Member, out var origin);
         var exported = isForced || origin is null ? null : await ExportOrigin.FindAsync(document, origin);
         await PublishAsync(document, parsed, secret: null, draft =>
@@ -193,6 +193,7 @@ internal sealed class ConfigSetCommand
             }
 
             draft.Import = origin;
+            draft.Shape = shape;
             if (exported is not null)
             {
                 ExportOrigin.Check(document.Name, exported.Values, current, draft.Values);

@@ -1,9 +1,7 @@
 using System.Globalization;
-using System.Text;
-using System.Text.Encodings.Web;
-using System.Text.Json;
 using Sampan.Cli.Output;
 using Sampan.Documents;
+using Sampan.Operations.Documents;
 using Sampan.Secrets;
 
 namespace Sampan.Cli.Config;
@@ -11,16 +9,9 @@ namespace Sampan.Cli.Config;
 /// <summary>The tables of <c>sampan config</c>.</summary>
 internal static class ConfigTables
 {
-    // People edit the text, so letters are not escaped.
-    private static readonly JsonWriterOptions _readable = new()
-    {
-        Indented = true,
-        Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping,
-    };
-
     /// <summary>Shows all values of a release, or prints one of them.</summary>
     public static async Task ShowValuesAsync(
-        ConfigDocument document, string? name, int? number, bool isJson, bool hasOrigin, string? keyPath)
+        ConfigDocument document, string? name, int? number, bool isJson, bool isExport, string? keyPath)
     {
         using var key = await document.LoadKeyAsync(keyPath);
         var (state, _) = await document.Reader.ReadStateAsync(document.Cancellation);
@@ -43,14 +34,15 @@ internal static class ConfigTables
 
         if (isJson)
         {
-            if (hasOrigin && name is null)
+            var shape = isExport && name is null ? release.Shape : null;
+            if (isExport && name is null)
             {
                 // An earlier release is exported to return to it, so only changes after the main one count.
                 var main = await document.Reader.ReadReleaseAsync(state.Release, document.Cancellation);
                 values[ExportOrigin.Member] = ExportOrigin.Of(document.Name, state.Release, main);
             }
 
-            await Running.WriteJsonAsync(document.Output, ToJson(values));
+            await Running.WriteJsonAsync(document.Output, DocumentShape.Write(values, shape));
             return;
         }
 
@@ -139,15 +131,10 @@ internal static class ConfigTables
     {
         var before = await document.Reader.ReadReleaseAsync(from, document.Cancellation);
         var after = await document.Reader.ReadReleaseAsync(to, document.Cancellation);
-        var names = before.Values.Keys.Concat(after.Values.Keys);
         var table = Printing.Table("name", $"release {from}", $"release {to}");
-        foreach (var name in new SortedSet<string>(names, StringComparer.OrdinalIgnoreCase))
+        foreach (var change in ValueChange.Between(before.Values, after.Values).Select(one => one.HideSecrets()))
         {
-            var (old, now) = (ValueOf(before, name), ValueOf(after, name));
-            if (!string.Equals(old, now, StringComparison.Ordinal))
-            {
-                table.AddTexts(name, Hide(old), Hide(now));
-            }
+            table.AddTexts(change.Name, change.Before ?? "(none)", change.After ?? "(none)");
         }
 
         if (table.Rows.Count == 0)
@@ -161,29 +148,6 @@ internal static class ConfigTables
 
     private static string NoRelease(ConfigDocument document) =>
         $"{document.Name} has no release yet. `sampan config list` shows all documents.";
-
-    // Full names such as Payments:Timeout are valid in appsettings.json too, so `import` and programs read this.
-    private static string ToJson(IEnumerable<KeyValuePair<string, string?>> values)
-    {
-        using var stream = new MemoryStream();
-        using (var writer = new Utf8JsonWriter(stream, _readable))
-        {
-            writer.WriteStartObject();
-            foreach (var (name, value) in values)
-            {
-                writer.WriteString(name, value);
-            }
-
-            writer.WriteEndObject();
-        }
-
-        return Encoding.UTF8.GetString(stream.ToArray());
-    }
-
-    private static string ValueOf(Release release, string name) =>
-        release.Values.TryGetValue(name, out var value) ? value ?? string.Empty : "(none)";
-
-    private static string Hide(string value) => SecretValue.IsSecret(value) ? SecretValue.Hidden : value;
 
     private static string Text(int number) => number.ToString(CultureInfo.InvariantCulture);
 }

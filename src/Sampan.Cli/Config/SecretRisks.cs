@@ -1,5 +1,6 @@
 using Grpc.Core;
 using Sampan.Cli.Commands;
+using Sampan.Operations.Documents;
 using Sampan.Secrets;
 using Sampan.Server;
 
@@ -31,27 +32,11 @@ internal static class SecretRisks
     /// <summary>Asks before a rollback replaces secrets. Only the user knows why they were changed.</summary>
     public static async Task ConfirmRollbackAsync(ConfigDocument document)
     {
-        var (reader, stop) = (document.Reader, document.Cancellation);
-        var (state, _) = await reader.ReadStateAsync(stop);
-        if (state.Rollout is not null)
+        var (state, _) = await document.Reader.ReadStateAsync(document.Cancellation);
+        if (state.Rollout is null
+            && await RollbackPlan.ReadAsync(document.Reader, state, document.Cancellation) is { Risk: { } risk })
         {
-            return;
-        }
-
-        var main = await reader.ReadReleaseAsync(state.Release, stop);
-        var earlier = await reader.ReadReleaseAsync(main.Base, stop);
-        var revived = SecretValue.AllOf(document.Name, earlier.Values.Except(main.Values))
-            .Concat(SecretValue.AllOf(document.Name, main.Values.Except(earlier.Values)))
-            .Select(secret => secret.Name).Where(earlier.Values.ContainsKey).Distinct(StringComparer.Ordinal).ToList();
-
-        // Without the key, a new value cannot be told from the same value for other readers.
-        if (revived.Count > 0)
-        {
-            await ConfirmAsync(
-                $"The rollback returns {string.Join(", ", revived)} to release {main.Base}. If you have changed a "
-                + "secret because it was exposed, the exposed value becomes active again.",
-                document.Error,
-                stop);
+            await ConfirmAsync(risk, document.Error, document.Cancellation);
         }
     }
 

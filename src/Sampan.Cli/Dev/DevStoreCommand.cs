@@ -67,7 +67,7 @@ internal static class DevStoreCommand
         using var abandoned = new CancellationTokenSource();
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(stop, abandoned.Token);
         var time = new BootTimeProvider();
-        var server = new StoreServer(options, time, logs) { OwnsProcess = true };
+        var server = new StoreServer(options, time, logs) { OwnsProcess = true, Views = Serving.ProgramViews.All };
         try
         {
             await using (server)

@@ -55,6 +55,30 @@ internal static class JobsCommand
         return command;
     }
 
+    /// <summary>Reads texts like NAME=VALUE. Returns the first name that is wrong or repeated, or null.</summary>
+    public static string? ReadData(IEnumerable<string> pairs, out JobDataMap data)
+    {
+        data = [];
+        foreach (var parts in pairs.Select(pair => pair.Split('=', 2)))
+        {
+            if (parts is not [not "" and var name, var value] || data.ContainsKey(name))
+            {
+                return parts[0];
+            }
+
+            data[name] = value;
+        }
+
+        return null;
+    }
+
+    /// <summary>Starts a job once, and says when it runs.</summary>
+    public static async Task<string> RunAsync(
+        JobEditor editor, ScheduledJob job, JobDataMap data, CancellationToken cancellation) =>
+        await editor.RunAsync(job, data, cancellation) > 0
+            ? $"{job.Job} starts now."
+            : $"{job.Job} starts as soon as an instance of the application runs.";
+
     private static Command List(ConnectionOptions connection, Option<string> format)
     {
         var command = new Command("list", "Lists all triggers, and the jobs that have no trigger.") { format };
@@ -110,27 +134,17 @@ internal static class JobsCommand
             "JOB",
             "Starts a job once, now.",
             IsJob,
-            async (editor, job, caller, cancellation) =>
-                await editor.RunAsync(job, caller.Line.GetValue(data) ?? [], cancellation) > 0
-                    ? $"{job.Job} starts now."
-                    : $"{job.Job} starts as soon as an instance of the application runs.");
+            (editor, job, caller, cancellation) =>
+                RunAsync(editor, job, caller.Line.GetValue(data) ?? [], cancellation));
         command.Add(data);
         return command;
     }
 
     private static JobDataMap ParseData(ArgumentResult parsed)
     {
-        var data = new JobDataMap();
-        foreach (var parts in parsed.Tokens.Select(token => token.Value.Split('=', 2)))
+        if (ReadData(parsed.Tokens.Select(token => token.Value), out var data) is { } wrong)
         {
-            if (parts is [not "" and var name, var value] && !data.ContainsKey(name))
-            {
-                data[name] = value;
-            }
-            else
-            {
-                parsed.AddError($"--data has '{parts[0]}'; it must be NAME=VALUE, with each name only once.");
-            }
+            parsed.AddError($"--data has '{wrong}'; it must be NAME=VALUE, with each name only once.");
         }
 
         return data;

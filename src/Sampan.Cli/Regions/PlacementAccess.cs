@@ -38,6 +38,9 @@ internal sealed class PlacementAccess
     /// <summary>The regions, by number.</summary>
     public IReadOnlyList<KnownRegion> Regions { get; private set; } = [];
 
+    /// <summary>Describes regions with the names of these members.</summary>
+    public RegionText Text => new(_stores);
+
     /// <summary>Returns the placement group, for requests that need neither members nor regions.</summary>
     public static RemoteGroup<PlacementState> GroupOf(SampanClient client) =>
         client.Group(RegionNumber.Placement.Value, _commands);
@@ -122,13 +125,10 @@ internal sealed class PlacementAccess
     }
 
     /// <summary>The name of a member; its ID if it is not known.</summary>
-    public string NameOf(ulong member) => _stores.FirstOrDefault(known => known.Report.Store == member) is { } store
-        ? store.Name + (store.IsRemoved ? " (removed)" : store.IsDown ? " (no answer)" : string.Empty)
-        : Printing.Id(member);
+    public string NameOf(ulong member) => Text.NameOf(member);
 
     /// <summary>The names of members.</summary>
-    public string NamesOf(IEnumerable<ulong> members) =>
-        string.Join(' ', members.Select(NameOf).Order(StringComparer.Ordinal));
+    public string NamesOf(IEnumerable<ulong> members) => Text.NamesOf(members);
 
     /// <summary>The regions with a replica on a member.</summary>
     public IEnumerable<ReportedRegion> FindRegionsOn(ulong member) => Regions.Select(region => region.Report)

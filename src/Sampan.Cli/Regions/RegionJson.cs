@@ -15,7 +15,7 @@ internal static class RegionJson
         var members = placement?.Members ?? [];
         var all = new JsonObject
         {
-            ["regions"] = new JsonArray([.. RegionRows.Sort(placement?.Regions ?? []).Select(Describe)]),
+            ["regions"] = new JsonArray([.. RegionText.Sort(placement?.Regions ?? []).Select(Describe)]),
             ["down"] = ListOf(members.Where(member => member.IsDown).Select(member => member.Name)),
             ["draining"] = ListOf(members.Where(member => member.IsDraining).Select(member => member.Name)),
             ["pausedUntil"] = placement is null

@@ -11,17 +11,11 @@ internal static class RegionRows
     private static readonly string[] _columns =
         ["region", "keys", "size", "leader", "voters", "learners", "requests/s", "state"];
 
-    /// <summary>Returns the regions in the order of their keys, then those without keys, then queue regions.</summary>
-    public static IEnumerable<KnownRegion> Sort(IEnumerable<KnownRegion> regions) => regions
-        .OrderBy(region => region.Report?.Keys is null)
-        .ThenBy(region => region.Report?.Keys?.Start ?? [], Comparer<byte[]>.Create(
-            static (one, other) => one.AsSpan().SequenceCompareTo(other)));
-
     /// <summary>Writes the regions.</summary>
     public static void Write(PlacementAccess placement, TextWriter output) => Printing.WriteFitting(
         output,
         _columns,
-        [.. Sort(placement.Regions).Select(region => RowOf(region, placement))],
+        [.. RegionText.Sort(placement.Regions).Select(region => RowOf(region, placement))],
         ["learners", "requests/s"]);
 
     /// <summary>Writes decisions.</summary>
@@ -59,32 +53,21 @@ internal static class RegionRows
     private static string[] RowOf(KnownRegion region, PlacementAccess placement) => region.Report is not { } report
         ?
         [
-            RegionNumber.NameOf(region.Region), KeysOf(region), "", "", "", "", "",
-            $"{placement.NameOf(region.Creator)} creates it",
+            RegionNumber.NameOf(region.Region), RegionText.KeysOf(region), "", "", "", "", "",
+            placement.Text.DescribeChange(region),
         ]
         :
         [
             RegionNumber.NameOf(region.Region),
-            KeysOf(region),
+            RegionText.KeysOf(region),
             report.HasContents ? Amounts.Bytes(report.Bytes) : string.Empty,
             placement.NameOf(report.Leader),
             placement.NamesOf(report.Voters),
             placement.NamesOf(report.Learners),
             report.IsQueue ? string.Empty : Number((ulong)report.RequestsPerSecond),
-            StateOf(region.Goal, report, placement),
+            placement.Text.DescribeChange(region)
+                + (region.Goal is { Kind: GoalKind.Split } goal ? ProgressOf(goal, report, placement) : string.Empty),
         ];
-
-    private static string KeysOf(KnownRegion region) =>
-        RegionNumber.IsQueue(region.Region) ? "(messages)" : region.Report?.Keys?.ToString() ?? "(none)";
-
-    private static string StateOf(Goal? goal, ReportedRegion report, PlacementAccess placement) => goal switch
-    {
-        null => report.MoveTarget > 0 ? $"moving keys to {report.MoveTarget}" : string.Empty,
-        { Kind: GoalKind.Members } => $"moving to {placement.NamesOf([.. goal.Voters ?? [], .. goal.Learners ?? []])}",
-        { Kind: GoalKind.Leader } => $"{placement.NameOf(goal.Leader)} will lead",
-        { Kind: GoalKind.Merge } => $"merging into {goal.Target}",
-        _ => $"splitting into {goal.Target}{ProgressOf(goal, report, placement)}",
-    };
 
     // A split without a key ends when both regions have the same size.
     private static string ProgressOf(Goal goal, ReportedRegion source, PlacementAccess placement)

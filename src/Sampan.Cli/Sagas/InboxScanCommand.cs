@@ -4,6 +4,7 @@ using System.Globalization;
 using Npgsql;
 using Sampan.Cli.Commands;
 using Sampan.Cli.Connections;
+using Sampan.Operations.Sagas;
 using Sampan.Sharding.Administration;
 
 namespace Sampan.Cli.Sagas;

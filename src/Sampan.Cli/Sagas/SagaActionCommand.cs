@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Text.Json;
 using Sampan.Cli.Connections;
+using Sampan.Operations.Sagas;
 using Sampan.Records;
 
 namespace Sampan.Cli.Sagas;
@@ -95,65 +96,25 @@ internal static class SagaActionCommand
         CustomParser = parsed =>
         {
             var text = parsed.Tokens[0].Value;
-            try
-            {
-                var value = JsonElement.Parse(text, new JsonDocumentOptions { MaxDepth = SagaJson.ResultDepthMax });
-                return value.ValueKind == JsonValueKind.Null
-                    ? null
-                    : JsonSerializer.SerializeToElement(value, SagaJson.Readable.JsonElement);
-            }
-            catch (JsonException)
+            if (!SagaRequests.TryParseResult(text, out var result))
             {
                 parsed.AddError($"--result is '{PlainText.Name(text)}'; it must be JSON, such as {{\"code\":7}}.");
-                return null;
             }
+
+            return result;
         },
     };
-
-    // Says why a request cannot work; empty if it can.
-    private static string ProblemOf(StoredSaga saga, SagaRequest kind) =>
-        saga.Ended is not null ? $"{saga.Path} {(saga.State is "succeeded" ? "has" : "is")} already {saga.State}."
-        : saga.Open is not { } open ? $"{saga.Path} has a record that this version cannot read."
-        : kind.Action == SagaAction.Undo && open.Steps[open.Position].Finally
-            ? $"{saga.Path} has only its step at the end left. To skip {open.Call}, use `sampan sagas resolve`."
-        : kind.Action == SagaAction.Undo && open.Steps[open.Position].Confirm
-            ? $"{saga.Path} is confirming its reservations. To skip {open.Call}, use `sampan sagas resolve`."
-        : kind.NoEffect && !saga.CanRefuse
-            ? $"{saga.Path} cannot refuse {open.Call}: "
-                + (open.State == SagaState.Undoing ? "it is an undo." : "an earlier step without an undo has run.")
-                + " To continue without this call, use `sampan sagas resolve`."
-        : kind is { Action: SagaAction.Undo, NoEffect: false } && !saga.CanUndo
-            ? $"{saga.Path} cannot be undone: a step without an undo may have run. It continues with {open.Call}."
-                + (saga.CanRefuse ? $" If {open.Call} has no effect, use `sampan sagas refuse`." : string.Empty)
-        : kind.Action == SagaAction.Resolve ? ResultProblemOf(saga.Path, open, kind.Result)
-        : string.Empty;
-
-    private static string ResultProblemOf(string path, SagaRecord open, JsonElement? result) =>
-        (open.State == SagaState.Running && open.Steps[open.Position].Result, result) switch
-        {
-            (true, null) => $"{path} needs the result of {open.Call}. Add it with --result.",
-            (false, not null) => $"{path} is at {open.Call}, which has no result. Omit --result.",
-            (true, { } value) when SagaJson.FindExcess(open, value) is { } excess => $"{path}: {excess}.",
-            _ => string.Empty,
-        };
 
     // Returns an exit code and a line. The label begins the lines that do not name the saga.
     private static async Task<(int Code, string Line)> RequestAsync(
         ClusterAccess cluster, StoredSaga saga, SagaRequest request, string label, CancellationToken cancellation)
     {
-        if (ProblemOf(saga, request) is { Length: > 0 } problem)
-        {
-            return (1, problem);
-        }
-
-        // An interruption must not hide whether the request was written.
         var requests = new SagaRequests(cluster);
         request = request with { Call = saga.Open?.Call };
-        var revision = await requests.WriteAsync(saga, request, CancellationToken.None);
-        if (revision is null)
+        var (revision, problem) = await requests.WriteAsync(saga, request);
+        if (problem is not null)
         {
-            return (
-                1, $"{saga.Path} has just changed, so nothing was requested. `sampan sagas {saga.Path}` shows it.");
+            return (1, problem);
         }
 
         var reader = new SagaReader(cluster.Connection);
@@ -165,7 +126,7 @@ internal static class SagaActionCommand
                 + "instance carries it out.");
         }
 
-        if (!await requests.UntilDoneAsync(saga, revision.Value, _patience, cancellation))
+        if (!await requests.UntilDoneAsync(saga, revision, _patience, cancellation))
         {
             return (
                 cancellation.IsCancellationRequested ? SagaBatch.InterruptedCode : 0,

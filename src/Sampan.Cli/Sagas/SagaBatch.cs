@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Sampan.Cli.Commands;
+using Sampan.Operations.Sagas;
 
 namespace Sampan.Cli.Sagas;
 

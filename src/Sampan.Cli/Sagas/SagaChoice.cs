@@ -1,3 +1,4 @@
+using Sampan.Operations.Sagas;
 using Sampan.Records;
 
 namespace Sampan.Cli.Sagas;

@@ -2,6 +2,7 @@ using System.Text;
 using System.Text.Encodings.Web;
 using System.Text.Json;
 using Sampan.Cli.Output;
+using Sampan.Operations.Sagas;
 using Sampan.Records;
 
 namespace Sampan.Cli.Sagas;
@@ -49,7 +50,7 @@ internal static class SagaDetails
         {
             var step = open.Steps[i];
             var undo = step.Undo ? "yes" : step.Check || step.Finally ? "not needed" : "no";
-            steps.AddTexts(PlainText.Name(step.Name), StateOf(open, i), undo);
+            steps.AddTexts(PlainText.Name(step.Name), StoredSaga.StateOf(open, i), undo);
         }
 
         console.Write(steps);
@@ -95,16 +96,6 @@ internal static class SagaDetails
             + $"{Printing.Time(request.At.UtcTicks)}{(request.Refused ? ", refused" : string.Empty)}"
             + (request.Reason is { } reason ? $": {reason}" : string.Empty);
 
-    private static string StateOf(SagaRecord record, int step) => (record.State, step.CompareTo(record.Position)) switch
-    {
-        (SagaState.Running, < 0) => record.Undone ? "no effect" : "done",
-        (SagaState.Running, 0) => record.WaitingFor is null ? "may have run" : "waits for its signal",
-        (SagaState.Running, _) => "not called",
-        (_, < 0) => "done, to be undone",
-        (_, 0) => "undo may have run",
-        _ => "no effect",
-    };
-
     private static void Write(Utf8JsonWriter writer, StoredSaga saga)
     {
         writer.WriteStartObject();
@@ -115,7 +106,7 @@ internal static class SagaDetails
         {
             writer.WriteStartObject();
             writer.WriteString("name", saga.Open?.Steps[i].Name);
-            writer.WriteString("state", saga.Open is { } open ? StateOf(open, i) : null);
+            writer.WriteString("state", saga.Open is { } open ? StoredSaga.StateOf(open, i) : null);
             writer.WriteEndObject();
         }
 

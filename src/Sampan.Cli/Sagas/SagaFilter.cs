@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Sampan.Operations.Sagas;
 using Sampan.Records;
 
 namespace Sampan.Cli.Sagas;
@@ -73,8 +74,6 @@ internal sealed class SagaFilter
 
         bool IsSelected(StoredSaga saga) => saga.Open is { } open && SagaKeys.IsId(saga.Id)
             && (step is null || string.Equals(open.Call, step, StringComparison.Ordinal))
-            && (state is Failing
-                ? open.Error is not null
-                : state is null || string.Equals(saga.State, state, StringComparison.Ordinal));
+            && (state is null || saga.IsIn(state));
     }
 }

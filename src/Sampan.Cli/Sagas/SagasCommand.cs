@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Sampan.Cli.Commands;
 using Sampan.Cli.Connections;
+using Sampan.Operations.Sagas;
 using Sampan.Records;
 
 namespace Sampan.Cli.Sagas;

@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Text;
 using System.Text.Json;
 using Sampan.Cli.Output;
+using Sampan.Operations.Sagas;
 using Sampan.Records;
 
 namespace Sampan.Cli.Sagas;

@@ -1,8 +1,8 @@
 using System.CommandLine;
-using System.Text.Json;
 using Sampan.Cli.Commands;
 using Sampan.Cli.Connections;
 using Sampan.Cli.Output;
+using Sampan.Operations;
 
 namespace Sampan.Cli.Services;
 
@@ -28,21 +28,15 @@ internal static class LocksCommand
             parsed,
             async cluster =>
             {
-                var prefix = $"{cluster.Connection.Root}/locks/";
-                var keys = await cluster.Connection.ReadAsync(EtcdRange.Prefix(prefix), cancellation);
-                await ShowAsync(parsed.InvocationConfiguration.Output, prefix, keys);
+                var locks = await HeldLock.ReadAsync(cluster.Connection, cancellation);
+                await ShowAsync(parsed.InvocationConfiguration.Output, locks);
                 return 0;
             }));
         return command;
     }
 
-    // As in etcd's lock protocol, the oldest key below a name holds the lock.
-    private static async Task ShowAsync(TextWriter output, string prefix, EtcdKeys keys)
+    private static async Task ShowAsync(TextWriter output, List<HeldLock> locks)
     {
-        var locks = keys.All.Values.Where(key => key.Key.IndexOf('/', prefix.Length) > prefix.Length)
-            .OrderBy(key => key.CreateRevision)
-            .GroupBy(key => key.Key[prefix.Length..].Split('/')[0], StringComparer.Ordinal)
-            .OrderBy(queue => queue.Key, StringComparer.Ordinal).ToList();
         if (locks.Count == 0)
         {
             await Running.WriteLineAsync(output, "No lock is held.");
@@ -50,24 +44,11 @@ internal static class LocksCommand
         }
 
         var table = Printing.Table("lock", "holder", "token", "waiting");
-        foreach (var queue in locks)
+        foreach (var held in locks)
         {
-            table.AddTexts(
-                Uri.UnescapeDataString(queue.Key),
-                OwnerOf(queue.First()),
-                $"{queue.First().CreateRevision}",
-                string.Join(", ", queue.Skip(1).CountBy(OwnerOf, StringComparer.Ordinal)
-                    .Select(owner => owner.Value > 1 ? $"{owner.Key} ({owner.Value} times)" : owner.Key)));
+            table.AddTexts(held.Name, held.Holder, $"{held.Token}", string.Join(", ", held.Waiting));
         }
 
         Printing.Console(output).Write(table);
     }
-
-    // Other clients, such as etcdctl, write no value.
-    private static string OwnerOf(EtcdKeyValue key) =>
-        (key.Value.IsEmpty ? null : RecordReader.ReadDocument(key, () =>
-        {
-            var owner = JsonElement.Parse(key.Value.Span);
-            return $"{owner.GetProperty("host").GetString()} process {owner.GetProperty("process").GetInt32()}";
-        })) ?? $"lease {key.Lease:x}";
 }

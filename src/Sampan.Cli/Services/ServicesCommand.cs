@@ -90,7 +90,7 @@ internal static class ServicesCommand
             [
                 instance.Service,
                 instance.Name,
-                StateOf(instance),
+                instance.State,
                 instance.Record?.Zone ?? string.Empty,
                 instance.Record?.Version ?? string.Empty,
                 .. extras.Select(extra => extra.TextOf(instance)),
@@ -117,12 +117,6 @@ internal static class ServicesCommand
 
     private static string NoInstanceOf(string service) =>
         $"No instance of {service} is registered. `sampan services` shows all.";
-
-    private static string StateOf(InstanceStatus instance)
-    {
-        var state = instance.Record is { } record ? $"{record.State}".ToLowerInvariant() : "not registered";
-        return instance.IsDisabled ? $"disabled, {state}" : state;
-    }
 
     private static Command Change(
         ConnectionOptions connection,

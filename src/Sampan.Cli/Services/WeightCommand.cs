@@ -3,6 +3,7 @@ using System.CommandLine.Parsing;
 using System.Globalization;
 using Sampan.Cli.Commands;
 using Sampan.Cli.Connections;
+using Sampan.Operations;
 using Sampan.Registry;
 
 namespace Sampan.Cli.Services;
@@ -49,12 +50,18 @@ internal static class WeightCommand
                 parsed.AddError("Give either --instance or --version, as `sampan services` shows them.");
             }
         });
-        command.SetAction((parsed, cancellation) => connection.RunAsync(parsed, cluster => RunAsync(
-            parsed.InvocationConfiguration,
-            cluster,
-            new Subject(parsed.GetRequiredValue(service), parsed.GetValue(instance), parsed.GetValue(version)),
-            NumberOf(parsed.GetRequiredValue(weight)),
-            cancellation)));
+        command.SetAction((parsed, cancellation) => connection.RunAsync(parsed, async cluster =>
+        {
+            var change = new WeightChange(
+                parsed.GetRequiredValue(service), parsed.GetValue(instance), parsed.GetValue(version));
+            var result = await change.ApplyAsync(
+                cluster,
+                NumberOf(parsed.GetRequiredValue(weight)),
+                known => new EtcdException(ServicesCommand.Missing(change.Service, change.Instance, known)),
+                cancellation);
+            await Running.WriteLineAsync(parsed.InvocationConfiguration.Output, result);
+            return 0;
+        }));
         return command;
     }
 
@@ -72,58 +79,5 @@ internal static class WeightCommand
         }
 
         return text;
-    }
-
-    private static async Task<int> RunAsync(
-        InvocationConfiguration console, ClusterAccess cluster, Subject subject, int? weight, CancellationToken stop)
-    {
-        var registry = new RegistryEditor(cluster.Connection);
-        if (weight is not { } value)
-        {
-            var wasSet = await registry.RemoveOverrideAsync(subject.Service, subject.Key, stop);
-            await Running.WriteLineAsync(
-                console.Output, wasSet ? $"The weight of {subject} is removed." : $"No weight is set for {subject}.");
-            return 0;
-        }
-
-        // A version gets its weight before it is deployed.
-        var known = await registry.ReadAsync(subject.Service, stop);
-        if (!known.Any(one => subject.Version is not null || subject.Includes(one)))
-        {
-            return await Running.FailAsync(console, ServicesCommand.Missing(subject.Service, subject.Instance, known));
-        }
-
-        var weighting = new Weighting { Weight = value, Author = cluster.Author, Time = cluster.Time.GetUtcNow() };
-        await registry.SetWeightAsync(subject.Service, subject.Key, weighting, stop);
-        var share = ShareOf(subject, await registry.ReadAsync(subject.Service, stop));
-        await Running.WriteLineAsync(console.Output, $"The weight of {subject} is {value}. {share}");
-        return 0;
-    }
-
-    private static string ShareOf(Subject subject, IReadOnlyList<InstanceStatus> instances)
-    {
-        var ready = instances.Where(one => one is { IsDisabled: false, Record.State: InstanceState.Ready }).ToList();
-        if (!ready.Exists(subject.Includes))
-        {
-            return "No such instance is ready yet.";
-        }
-
-        var total = ready.Sum(one => (double)one.Weight);
-        var share = ready.Where(subject.Includes).Sum(one => (double)one.Weight) / total;
-        return total == 0
-            ? $"No instance of {subject.Service} gets requests now."
-            : string.Create(CultureInfo.InvariantCulture, $"That is {100 * share:0.#} % of the requests now.");
-    }
-
-    private sealed record Subject(string Service, string? Instance, string? Version)
-    {
-        public string Key =>
-            Version is null ? InstanceOverrides.OfInstance($"{Instance}") : InstanceOverrides.OfVersion(Version);
-
-        public bool Includes(InstanceStatus status) => Version is null
-            ? string.Equals(status.Name, Instance, StringComparison.Ordinal)
-            : string.Equals(status.Record?.Version, Version, StringComparison.Ordinal);
-
-        public override string ToString() => PlainText.Name(Version is null ? Instance : $"version {Version}");
     }
 }

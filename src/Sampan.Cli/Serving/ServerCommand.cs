@@ -162,7 +162,12 @@ internal static class ServerCommand
         while (true)
         {
             using var restart = new CancellationTokenSource();
-            var server = new StoreServer(options, time, logs) { OwnsProcess = true, Restart = restart.Cancel };
+            var server = new StoreServer(options, time, logs)
+            {
+                OwnsProcess = true,
+                Restart = restart.Cancel,
+                Views = ProgramViews.All,
+            };
             await using (server)
             {
                 await server.StartAsync(stopping);

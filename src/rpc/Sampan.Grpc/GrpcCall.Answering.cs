@@ -64,6 +64,9 @@ public abstract partial class GrpcCall
         }
     }
 
+    /// <summary>Returns a function that calls other methods of this server as the client of this call.</summary>
+    internal InnerCalls OpenInnerCalls() => Serving.InnerCall.For(this, Http, _dispatcher);
+
     internal CancellationTokenSource BeginReceiving() => new(Options.ReceiveTimeout, _dispatcher.Time);
 
     internal GrpcException ReceiveTimedOut() => new(

@@ -11,6 +11,7 @@ using Sampan.Health;
 using Sampan.Io;
 using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
+using Sampan.Operations;
 using Sampan.Server.Endpoints;
 using Sampan.Server.Health;
 using Sampan.Server.Options;
@@ -102,6 +103,9 @@ public sealed class StoreServer : IAsyncDisposable
     /// <see cref="HandOverAsync"/>, stops this server, and starts a new one. If it is null, an administrator must act.
     /// </summary>
     public Action? Restart { get => Core.Restart; init => Core.Restart = value; }
+
+    /// <summary>What the console can show, if <see cref="ServerOptions.HasPage"/> is set.</summary>
+    public ConsoleViews Views { get; init; } = ConsoleViews.Standard;
 
     /// <summary>The memory of the process.</summary>
     internal IProcessMemory Memory { get; init; } = new ProcessMemory();
@@ -259,7 +263,9 @@ public sealed class StoreServer : IAsyncDisposable
     private (WebApplication Clients, WebApplication? Metrics) BuildPorts(IGroupDirectory directory)
     {
         Invariant.Holds(_roundTrips is not null);
-        var services = Member.BuildServices();
+        GrpcServiceDefinition[] console =
+            _options.HasPage ? [new ConsoleService(Core, Member.Etcd, Views).Build()] : [];
+        GrpcServiceDefinition[] services = [.. Member.BuildServices(), .. console];
         _metrics = new ServerMetrics(Member, services, _roundTrips);
         var health = new StoreHealth(_events, directory, _options.QuotaBytes, _time)
         {

@@ -13,6 +13,7 @@ namespace Sampan;
 [JsonSerializable(typeof(TestResult))]
 [JsonSerializable(typeof(DingTalkMessage))]
 [JsonSerializable(typeof(DingTalkAnswer))]
+[JsonSerializable(typeof(WebhookAlert[]))]
 [JsonSerializable(typeof(WebhookMessage))]
 internal sealed partial class AlarmJson : JsonSerializerContext
 {

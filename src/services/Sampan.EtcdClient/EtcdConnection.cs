@@ -43,13 +43,19 @@ public sealed class EtcdConnection : IDisposable
     /// A connection with a clock and a log. Throws an <see cref="ArgumentException"/> for a wrong setting.
     /// </summary>
     public EtcdConnection(EtcdClientOptions options, TimeProvider time, ILogger logger)
+        : this(options, time, logger, own: null)
+    {
+    }
+
+    /// <summary>The same for code inside a member, which calls that member instead of the endpoints.</summary>
+    internal EtcdConnection(EtcdClientOptions options, TimeProvider time, ILogger logger, CallInvoker? own)
     {
         options.Validate();
         (_options, Time, Logger) = (options, time, logger);
         Limits = CallLimits.Once with { Total = options.RequestTimeout };
         (Addresses, Tls) = (EndpointAddress.AllOf(options), ClientTls.Of(options));
         (Tls as RenewedTls)?.OnProblem = problem => Log.CertificatesRefused(Logger, problem);
-        _endpoints = new EndpointList(Addresses, Tls);
+        _endpoints = new EndpointList(Addresses, Tls, own);
         _login = new Login(options.UserName, options.Password);
         Members = options.LearnsMembers ? new MemberLearning(this, _login) : null;
         Warnings = new RecordWarnings(time, warning => Log.RecordIgnored(Logger, warning));

@@ -70,11 +70,12 @@ public sealed class DiskTests(Simulator simulator)
         var host = cluster.Members[0].Running!.Core.Host;
         var term = host.StatusOf(RegionNumber.Placement)!.Term;
 
-        cluster.Members.ForEach(member => member.Computer.Sync = LatencyRange.Microseconds(300_000, 900_000));
+        // A write can need several syncs. With longer ones, it could take the 3 seconds after which a disk is stalled.
+        cluster.Members.ForEach(member => member.Computer.Sync = LatencyRange.Microseconds(300_000, 500_000));
         world.Pass(TimeSpan.FromMinutes(1));
 
         Assert.Equal(term, host.StatusOf(RegionNumber.Placement)!.Term);
-    }, seed: 4);
+    });
 
     [Fact]
     public Task The_only_member_for_Kafka_keeps_the_catalog_with_a_nearly_full_disk() => simulator.RunAsync(world =>

@@ -76,7 +76,7 @@ public sealed class FoundingTests(Simulator simulator)
 
         Assert.Equal(1, Journals.Append(admin.Add(lost)));
         admin.Cluster.AwaitMembers(Journals.Id, admin.Cluster.Members);
-    }, seed: 4);
+    });
 
     [Theory]
     [InlineData(0)]

@@ -58,6 +58,9 @@ public sealed class HealthTests(Simulator simulator)
         wrong.Computer.Files.DeleteDirectory(Path.Combine(Node.DataPath, "regions"));
         wrong.Start();
         world.Pass(TimeSpan.FromSeconds(40));
+
+        // If the log was compacted, the member reports the missing files until its next start.
+        wrong.Restart();
         cluster.AwaitNoProblem();
         Assert.Null(wrong.Call(
             async member => Assert.Equal("100", $"{(await member.Keys.GetAsync("balance"))?.Value}")));

@@ -246,7 +246,7 @@ internal static class ProjectTable
                 "Alarms", "Cli", "Configuration", "Discovery", "Discovery.Server", "Kubernetes", "Kubernetes.Tests",
                 "Locks", "Npgsql", "Npgsql.Moves", "Npgsql.Tests", "Quartz", "RateLimiting", "Sagas", "Sagas.Dtm",
                 "Messages", "Messages.EntityFrameworkCore", "Npgsql.EntityFrameworkCore", "Server.Tests", "Services",
-                Workloads,
+                "Operations", Workloads,
             ],
         },
         new("Alarms", ProjectKind.Async, ["EtcdClient", "Locks"], FirstEventId: 19000)
@@ -255,7 +255,8 @@ internal static class ProjectTable
             Packages = [Logging, "Microsoft.Extensions.Hosting.Abstractions"],
             MayLock = true,
             MayInject = true,
-            Friends = ["Messages", "Cli", "Kubernetes", "Quartz", "Sagas", "Server", "Server.Tests", Workloads],
+            Friends =
+                ["Messages", "Cli", "Kubernetes", "Operations", "Quartz", "Sagas", "Server", "Server.Tests", Workloads],
         },
         new("Configuration", ProjectKind.Async, ["Base", "EtcdClient", "Io"], FirstEventId: 13000)
         {
@@ -268,7 +269,10 @@ internal static class ProjectTable
             MayLock = true,
             MayInject = true,
             Friends =
-                ["Cli", "Kubernetes", "Kubernetes.Tests", "Load", "Npgsql", "Npgsql.Moves", "Npgsql.Tests", "Services"],
+            [
+                "Cli", "Kubernetes", "Kubernetes.Tests", "Load", "Npgsql", "Npgsql.Moves", "Npgsql.Tests", "Operations",
+                "Services",
+            ],
         },
         new("Npgsql", ProjectKind.Async, ["Base", "Configuration", "EtcdClient", "Io"], FirstEventId: 21000)
         {
@@ -334,6 +338,7 @@ internal static class ProjectTable
             Friends =
             [
                 "Cli", "Messages", "Messages.EntityFrameworkCore", "Sagas.Dtm", "Sagas.EntityFrameworkCore", Workloads,
+                "Operations",
             ],
         },
         new("Sagas.Dtm", ProjectKind.Async, ["EtcdClient", "Sagas"])
@@ -389,6 +394,10 @@ internal static class ProjectTable
         {
             Packages = [Protobuf, "Grpc.Tools", "YamlDotNet"], IsWeb = true, MayLock = true, Friends = ["Cli"],
         },
+        new("Operations", ProjectKind.Async, ["Alarms", "Configuration", "EtcdClient", "Protocol", "Sagas"])
+        {
+            Packages = [Protobuf], IsWeb = true, Friends = ["Cli", "Cli.Tests", "Server", "Server.Tests"],
+        },
         new("Testing", ProjectKind.Async, ["Base", "Model", "Io", "MultiRaft.Abstractions", "Engine"])
         {
             MayLock = true,
@@ -401,7 +410,7 @@ internal static class ProjectTable
                 "Store", "Transport", "Etcd", "Etcd.Machine", "Etcd.Runtime", "Grpc", "Protocol", "Engine", "Io",
                 "Raft", "MultiRaft", "Storage", "MultiRaft.Abstractions", "Model", "Base", "Discovery.Server", "Mvcc",
                 "Commands", "Embedding", "Alarms", "KeyValues", "Placement", "Regions", "Answers", "Wire",
-                "Queue.Catalog", "Queue.Machine", "Queue",
+                "Queue.Catalog", "Queue.Machine", "Queue", "Operations",
             ],
             FirstEventId: 8000)
         {
@@ -438,7 +447,7 @@ internal static class ProjectTable
                 "Client", "Commands", "Configuration", "Embedding", "EtcdClient", "Server", "Grpc", "Protocol",
                 "Storage", "Io", "Etcd.Machine", "Mvcc", "Engine", "MultiRaft.Abstractions", "Model", "Base",
                 "Discovery.Server", "Quartz", "Alarms", "Sagas", "KeyValues", "Placement", "Npgsql", "Npgsql.Moves",
-                "Regions", "Regions.Machine", "Transport",
+                "Regions", "Regions.Machine", "Transport", "Operations",
                 "Kubernetes", "Queue.Catalog", "Queue.Machine", "Queue",
             ],
             FirstEventId: 9000)

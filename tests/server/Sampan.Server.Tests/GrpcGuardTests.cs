@@ -25,7 +25,7 @@ public sealed class GrpcGuardTests : IDisposable
         {
             RpcReflection.Descriptor, V3LockReflection.Descriptor, V3ElectionReflection.Descriptor,
             Wire.GroupsReflection.Descriptor, Wire.KvReflection.Descriptor,
-            Wire.Page.QueuePageReflection.Descriptor,
+            Wire.Page.QueuePageReflection.Descriptor, Wire.Page.ConsoleReflection.Descriptor,
         }.SelectMany(file => file.Services).SelectMany(service => service.Methods)
             .Where(method => method.Name is not ("Downgrade" or "ProposeRun"));
 

@@ -143,8 +143,11 @@ public sealed class StoreDirectory : IDisposable
     /// Locks a directory until the result is disposed. Throws a <see cref="StoreRefusedException"/> if it is in use.
     /// </summary>
     public static IDisposable Lock(IFileSystem files, string path) =>
-        files.TryLock(System.IO.Path.Combine(path, LockName)) ?? throw new StoreRefusedException(
-            StoreRefusal.Locked, $"the data directory {path} is in use by another process");
+        files.TryLock(System.IO.Path.Combine(path, LockName)) ?? throw InUse(path);
+
+    /// <summary>Returns the refusal of a store whose directory is locked.</summary>
+    internal static StoreRefusedException InUse(string path) =>
+        new(StoreRefusal.Locked, $"the data directory {path} is in use by another process");
 
     /// <summary>
     /// Creates the directory of a store that begins with data. The identity gets its name last, so no store starts in

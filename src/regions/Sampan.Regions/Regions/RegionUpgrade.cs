@@ -14,6 +14,7 @@ namespace Sampan.Regions;
 internal sealed class RegionUpgrade(RegionReplicas replicas)
 {
     private static readonly TimeSpan _timeout = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan _retryDelay = TimeSpan.FromMilliseconds(100);
 
     // Guards the latest attempt, which all callers share.
     private readonly Lock _gate = new();
@@ -36,6 +37,25 @@ internal sealed class RegionUpgrade(RegionReplicas replicas)
         await read.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         var isEarlier = read.Exception?.InnerException is RaftException { Code: RaftErrorCode.ReadFailed };
         return read.IsCompletedSuccessfully || isEarlier ? !isEarlier : null;
+    }
+
+    // A store that has just been upgraded can answer this store before it has connected to the leader.
+    private static async Task ProposeAsync(CommandClient<PlacementState> client, TimeProvider time)
+    {
+        var begun = time.GetTimestamp();
+        while (true)
+        {
+            try
+            {
+                await client.ProposeAsync(new UpgradeRegions(), term: null, default).ConfigureAwait(false);
+                return;
+            }
+            catch (RaftException refusal)
+                when (refusal.Code == RaftErrorCode.UnknownCommand && time.GetElapsedTime(begun) < _timeout)
+            {
+                await Task.Delay(_retryDelay, time).ConfigureAwait(false);
+            }
+        }
     }
 
     private async Task AttemptAsync(StoreHost host)
@@ -61,7 +81,7 @@ internal sealed class RegionUpgrade(RegionReplicas replicas)
                 throw obstacle;
             }
 
-            await client.ProposeAsync(new UpgradeRegions(), term: null, default).ConfigureAwait(false);
+            await ProposeAsync(client, host.Time).ConfigureAwait(false);
         }
         catch (RaftException failure) when (failure.Outcome == RequestOutcome.Unknown)
         {

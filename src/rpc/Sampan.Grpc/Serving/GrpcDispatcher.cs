@@ -103,6 +103,26 @@ internal sealed class GrpcDispatcher
         return handler.InvokeAsync(new FramedCall(http, handler, this));
     }
 
+    /// <summary>Counts an <see cref="InnerCall"/>, and returns the handler that the caller must then invoke.</summary>
+    public MethodHandler BeginInner(string path)
+    {
+        if (_handlers.GetValueOrDefault(path) is not { IsStreaming: false } handler)
+        {
+            throw new GrpcException(GrpcStatusCode.Unimplemented, UnknownMethod(path));
+        }
+
+        if (!OpenCalls.TryBegin())
+        {
+            throw TooManyCalls();
+        }
+
+        handler.Counts.Begin();
+        return handler;
+    }
+
+    private static GrpcException TooManyCalls() =>
+        new(GrpcStatusCode.ResourceExhausted, "sampan: too many calls are under way; make fewer at a time");
+
     private Task InvokeJsonAsync(HttpContext http, JsonMethod method)
     {
         if (_gateway?.IsCall(http) != true)
@@ -138,9 +158,7 @@ internal sealed class GrpcDispatcher
             }
         }
 
-        return OpenCalls.TryBegin()
-            ? null
-            : new(GrpcStatusCode.ResourceExhausted, "sampan: too many calls are under way; make fewer at a time");
+        return OpenCalls.TryBegin() ? null : TooManyCalls();
     }
 
     // The same texts as in grpc-go, because clients and users search for them.

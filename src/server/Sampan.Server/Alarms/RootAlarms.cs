@@ -29,8 +29,12 @@ internal sealed class RootAlarms : IAsyncDisposable
     {
         (_keys, _time) = (new AlarmKeys(root), time);
 
-        // Two roots can have alarms with the same name, and the page shows only the default root.
-        origin = root is StoreRegistry.Root ? origin : new(origin.Cluster + root, origin.Options + _keys.RootOption);
+        // Two roots can have alarms with the same name.
+        if (root is not StoreRegistry.Root)
+        {
+            origin = new(origin.Cluster + root, origin.Options + _keys.RootOption, origin.Page) { Root = root };
+        }
+
         Receivers = new ReceiverList(origin, logger, time);
         Store = new StoreAlarms(_keys, host, requestTimeout, time);
         _sender = new AlarmSender(_keys, Store, () => Receivers.All, time, logger) { IsOfCluster = true };

@@ -77,9 +77,8 @@ internal static class ClientPort
         app.UseGrpc(services, memory.Fit(calls), time, health, gateway with
         {
             Origins = options.Origins,
-            // For the page, which shows the regions of the key-value store, and operates the queue.
             Methods = new Dictionary<string, string>(
-                gateway.Methods.Concat(page is null ? [] : QueueService.Paths), StringComparer.Ordinal)
+                gateway.Methods.Concat(page is null ? [] : ConsoleService.Paths), StringComparer.Ordinal)
             {
                 ["/v3/groups/read"] = "sampan.v1.Groups/Read",
             },

@@ -37,6 +37,10 @@ public static class StoredStore
         {
             return null;
         }
+        catch (StoreRefusedException exception) when (exception.Reason == StoreRefusal.Locked)
+        {
+            throw Unusable(StoreDirectory.InUse(Path.GetFullPath(path)));
+        }
         catch (StoreRefusedException exception)
         {
             throw Unusable(exception);

@@ -4,29 +4,14 @@ using Microsoft.AspNetCore.Http;
 namespace Sampan.Server.Page;
 
 /// <summary>
-/// Serves the page of the cluster at <c>/ui/</c>, and lets it read the answers of this member. The page uses the JSON
-/// API, <c>/metrics</c> and <c>/health</c> of all members.
+/// Serves the files of the console at <c>/ui/</c>, and lets it read the answers of this member. The console uses
+/// <see cref="ConsoleService"/>, the JSON API, and <c>/metrics</c> and <c>/health</c> of all members.
 /// </summary>
 internal sealed class ClusterPage
 {
     private const string Root = "/ui";
 
-    private static readonly string[] _modules =
-    [
-        "alarms", "elements", "keys", "leases", "members", "messages", "metrics", "page", "problems", "queue",
-        "records", "regions", "sagas", "services", "state", "tenants", "text", "users",
-    ];
-
-    private static readonly FrozenDictionary<string, (string Type, byte[] Content)> _files =
-        new Dictionary<string, (string, byte[])>(StringComparer.Ordinal)
-        {
-            ["/"] = ("text/html; charset=utf-8", Read("page.html")),
-            ["/page.css"] = ("text/css; charset=utf-8", Read("page.css")),
-            ["/icon.svg"] = ("image/svg+xml", Read("icon.svg")),
-        }
-        .Concat(_modules.Select(name => KeyValuePair.Create(
-            $"/{name}.js", ("text/javascript; charset=utf-8", Read($"{name}.js")))))
-        .ToFrozenDictionary(StringComparer.Ordinal);
+    private static readonly FrozenDictionary<string, (string Type, byte[] Content)> _files = ReadFiles();
 
     private readonly PageOrigins _origins;
     private readonly PageRelay _relay;
@@ -112,6 +97,26 @@ internal sealed class ClusterPage
             + "img-src 'self' data:; base-uri 'none'; form-action 'none'; frame-ancestors 'none'; "
             + "require-trusted-types-for 'script'";
     }
+
+    private static FrozenDictionary<string, (string Type, byte[] Content)> ReadFiles()
+    {
+        var prefix = $"{typeof(ClusterPage).Namespace}.";
+        return typeof(ClusterPage).Assembly.GetManifestResourceNames()
+            .Where(resource => resource.StartsWith(prefix, StringComparison.Ordinal))
+            .Select(resource => resource[prefix.Length..])
+            .ToFrozenDictionary(
+                name => name is "page.html" ? "/" : $"/{name}",
+                name => (TypeOf(name), Read(name)),
+                StringComparer.Ordinal);
+    }
+
+    private static string TypeOf(string name) => Path.GetExtension(name) switch
+    {
+        ".html" => "text/html; charset=utf-8",
+        ".css" => "text/css; charset=utf-8",
+        ".js" => "text/javascript; charset=utf-8",
+        _ => "image/svg+xml",
+    };
 
     private static byte[] Read(string name)
     {

@@ -1,7 +1,7 @@
+using System.Text;
 using Sampan.Etcd.Machine.Users;
 using Sampan.Etcd.Users;
 using Sampan.Grpc;
-using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Queue.Catalog;
 using Sampan.Queue.Catalog.Commands;
@@ -10,16 +10,18 @@ using Sampan.Queue.Catalog.Queries;
 using Sampan.Queue.Delays;
 using Sampan.Queue.Hosting;
 using Sampan.Queue.Kafka;
+using Sampan.Queue.Machine;
 using Sampan.Queue.Operating;
 using Sampan.Server.Queue;
 using Sampan.Wire.Page;
 
 namespace Sampan.Server.Page;
 
-/// <summary>What the page does with the message queue. A user has the same rights as with a Kafka client.</summary>
+/// <summary>What the console does with the message queue. A user has the same rights as with a Kafka client.</summary>
 internal sealed class QueueService(QueueStore queue, GrpcUsers users, Func<CancellationToken, Task> catchUp)
 {
-    private const int MessagesMax = 20, PartitionsMax = 100;
+    private const int MessagesMax = 20, PartitionsMax = 100, NewestPartitionsMax = 64;
+    private const int HeadersMax = 20, ValueLengthMax = 8_000;
 
     // The page continues a search with its next request, so a closed page ends it.
     private static readonly TimeSpan _searchTime = TimeSpan.FromSeconds(2);
@@ -53,10 +55,72 @@ internal sealed class QueueService(QueueStore queue, GrpcUsers users, Func<Cance
         }
     }
 
+    private static ShownMessage Describe(FoundMessage found) => new()
+    {
+        Id = found.Damage is null ? found.Id : string.Empty,
+        Text = found.Describe((text, lengthMax) => PlainText.Line(text, lengthMax)),
+        Partition = found.Partition,
+        Offset = found.Message.Offset,
+        Time = found.Time?.ToUnixTimeMilliseconds() ?? 0,
+        Key = TextOf(found.Message.Key, PlainText.NameLengthMax),
+        Value = found.Damage ?? TextOf(found.Message.Value, ValueLengthMax),
+        Headers =
+        {
+            found.Damage is not null ? [] : found.Message.GetHeaders().TakeLast(HeadersMax).Select(
+                header => new ShownHeader
+                {
+                    Name = TextOf(header.Name, PlainText.NameLengthMax),
+                    Value = TextOf(header.Value, PlainText.LengthMax),
+                }),
+        },
+    };
+
+    private static string TextOf(ReadOnlyMemory<byte>? bytes, int lengthMax) =>
+        PlainText.Lines(Encoding.UTF8.GetString(bytes.GetValueOrDefault().Span), lengthMax);
+
+    // Offsets have gaps after a jump, so the start is searched by the number of messages that follow it.
+    private static long FindStartOfNewest(PartitionStatus status)
+    {
+        var (low, high) = (status.StartOffset, status.EndOffset);
+        while (low < high)
+        {
+            var middle = low + ((high - low) / 2);
+            if (status.CountFrom(middle) > MessagesMax)
+            {
+                low = middle + 1;
+            }
+            else
+            {
+                high = middle;
+            }
+        }
+
+        return low;
+    }
+
+    private static async Task<FindResponse> FindNewestAsync(MessageSearch search, PartitionStatus[] statuses)
+    {
+        var used = Array.FindAll(statuses, status => status.CountFrom(0) > 0);
+        var newest = new List<FoundMessage>();
+        foreach (var status in used.Take(NewestPartitionsMax))
+        {
+            var offset = FindStartOfNewest(status);
+            while (offset < status.EndOffset)
+            {
+                (offset, var found) = await search.ReadAsync(status, offset, MessagesMax).ConfigureAwait(false);
+                newest = [.. newest.Concat(found).OrderByDescending(one => (one.Time, one.Message.Offset))
+                    .Take(MessagesMax)];
+            }
+        }
+
+        var unread = Math.Max(0, used.Length - NewestPartitionsMax);
+        return new() { Messages = { newest.Select(Describe) }, Unread = unread };
+    }
+
     private async Task<FindResponse> FindAsync(FindRequest request, GrpcCall call)
     {
         Require(call, rights => rights.MayReceive(request.Topic));
-        var (regions, now) = (new Regions(queue, call.Cancellation), queue.Time.GetUtcNow());
+        var (regions, now) = (new QueueRegions(queue, call.Cancellation), queue.Time.GetUtcNow());
         var search = new MessageSearch(regions, await ReadTopicAsync(request.Topic, call).ConfigureAwait(false))
         {
             Key = request.Key.Length > 0 ? request.Key : null,
@@ -64,6 +128,11 @@ internal sealed class QueueService(QueueStore queue, GrpcUsers users, Func<Cance
             Since = request.Since.Length > 0 ? ResetPosition.RequireTime("Since", request.Since, now) : null,
         };
         var statuses = await regions.ReadStatusesAsync(search.Topic).ConfigureAwait(false);
+        if (request.Newest)
+        {
+            return await FindNewestAsync(new MessageSearch(regions, search.Topic), statuses).ConfigureAwait(false);
+        }
+
         var (response, begun) = (new FindResponse(), queue.Time.GetTimestamp());
         for (var at = request.From ?? new(); at.Partition < statuses.Length; at.Partition++, at.Offset = 0)
         {
@@ -73,11 +142,7 @@ internal sealed class QueueService(QueueStore queue, GrpcUsers users, Func<Cance
             {
                 (at.Offset, var found) = await search
                     .ReadAsync(status, at.Offset, MessagesMax - response.Messages.Count).ConfigureAwait(false);
-                response.Messages.AddRange(found.Select(one => new ShownMessage
-                {
-                    Id = one.Damage is null ? one.Id : string.Empty,
-                    Text = one.Describe((text, lengthMax) => PlainText.Line(text, lengthMax)),
-                }));
+                response.Messages.AddRange(found.Select(Describe));
                 if (response.Messages.Count >= MessagesMax || queue.Time.GetElapsedTime(begun) >= _searchTime)
                 {
                     response.Next = at;
@@ -104,7 +169,7 @@ internal sealed class QueueService(QueueStore queue, GrpcUsers users, Func<Cance
         users.Audit.Requested(user, call.Peer, "delete-messages", subject, isFrequent: false);
 
         // A closed page must not leave the other letters in another order. Each step has its own time limit.
-        await new DeadLetterMoves(new Regions(queue, CancellationToken.None), dead).RemoveAsync(request.Id, retry)
+        await new DeadLetterMoves(new QueueRegions(queue, CancellationToken.None), dead).RemoveAsync(request.Id, retry)
             .ConfigureAwait(false);
         return new Done();
     }
@@ -116,7 +181,7 @@ internal sealed class QueueService(QueueStore queue, GrpcUsers users, Func<Cance
         var group = await ReadGroupAsync(request.Group, call).ConfigureAwait(false);
         var offsets = group.Topics.Where(one => string.Equals(one.Topic, topic.Name, StringComparison.Ordinal))
             .SelectMany(one => one.Offsets).ToDictionary(one => one.Partition, one => one.Offset);
-        var (regions, response) = (new Regions(queue, call.Cancellation), new GroupResponse());
+        var (regions, response) = (new QueueRegions(queue, call.Cancellation), new GroupResponse());
         var shown = (await regions.ReadStatusesAsync(topic).ConfigureAwait(false))
             .Select((status, number) => (Status: status, Number: number, Offset: offsets.GetValueOrDefault(number)))
             .OrderByDescending(one => one.Status.CountFrom(one.Offset)).Take(PartitionsMax).OrderBy(one => one.Number);
@@ -142,7 +207,7 @@ internal sealed class QueueService(QueueStore queue, GrpcUsers users, Func<Cance
         var topic = await ReadTopicAsync(request.Topic, call).ConfigureAwait(false);
         var group = await ReadGroupAsync(request.Group, call).ConfigureAwait(false);
         var position = new ResetPosition("The position", request.To, queue.Time.GetUtcNow());
-        var (regions, offsets) = (new Regions(queue, call.Cancellation), new List<CommittedOffset>());
+        var (regions, offsets) = (new QueueRegions(queue, call.Cancellation), new List<CommittedOffset>());
         foreach (var (number, status) in (await regions.ReadStatusesAsync(topic).ConfigureAwait(false)).Index())
         {
             var offset = await position.FindAsync(regions, topic, number, status).ConfigureAwait(false);
@@ -192,13 +257,4 @@ internal sealed class QueueService(QueueStore queue, GrpcUsers users, Func<Cance
         .ConfigureAwait(false) is [var group]
             ? group
             : throw new CommandException($"There is no consumer group {name}");
-
-    private sealed class Regions(QueueStore queue, CancellationToken cancellation) : RegionAccess
-    {
-        public override Task<ReadOnlyMemory<byte>> QueryAsync(ulong region, byte[] query) =>
-            queue.QueryAsync(new GroupId(region), query, cancellation).AsTask();
-
-        public override Task<ReadOnlyMemory<byte>> ProposeAsync(ulong region, byte[] command) =>
-            queue.ProposeAsync(new GroupId(region), command, cancellation).AsTask();
-    }
 }

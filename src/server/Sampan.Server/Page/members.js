@@ -8,17 +8,23 @@ const requestMs = 5000;
 export const historyMs = 5 * minuteMs;
 const probePolls = 15;
 
+// Status codes of gRPC.
+const permissionDenied = 7;
+const unimplemented = 12;
+const unauthenticated = 16;
+
 export const page = {
   members: new Map(), // by ID, as hexadecimal text
   home: null, // the ID of the member that serves this page
+  isRead: false, // whether the members have been asked
   answeredAt: 0,
+  title: '',
   failure: null, // why the members could not be read
   blocked: new Set(), // addresses that the security policy of this page does not contain
   margin: '', // how many more members may fail, as a sentence
-  alarms: { problems: [], sentence: '' }, // the sentence says that there are none, or why they are unknown
-  token: null,
-  user: null,
-  afterSignIn: null,
+  alarms: { rows: [], total: 0, unknown: 'The alarms have not been read yet.' },
+  token: sessionStorage.getItem('token'),
+  user: sessionStorage.getItem('user'),
 };
 
 const natural = { numeric: true };
@@ -41,10 +47,10 @@ export async function call(path, request) {
   let response;
   try {
     response = await fetch(`${base}/v3/${path}`, {
-      method: 'POST', headers, body: JSON.stringify(request), signal: AbortSignal.timeout(3 * requestMs),
+      method: 'POST', headers, body: JSON.stringify(request), signal: AbortSignal.timeout(7 * requestMs),
     });
   } catch {
-    throw new Error(`${base} does not answer. Try again.`);
+    throw new Error(`${base} does not answer.`);
   }
 
   const text = await response.text();
@@ -53,7 +59,12 @@ export async function call(path, request) {
   }
 
   // The server refuses requests of unknown pages with plain text.
-  throw new Error(text.startsWith('{') ? JSON.parse(text).message : text.trim());
+  const { message, code } = text.startsWith('{') ? JSON.parse(text) : { message: text.trim() };
+  throw Object.assign(new Error(message), {
+    needsUser: code === unauthenticated || /user name is empty|invalid auth token/.test(message),
+    isDenied: code === permissionDenied,
+    isMissing: code === unimplemented,
+  });
 }
 
 export async function readMembers() {

@@ -36,7 +36,9 @@ export function digest(text) {
   const samples = parseMetrics(text);
   const all = name => samples.filter(one => one.name === name);
   const value = name => samples.find(one => one.name === name)?.value ?? 0;
-  const calls = accepts => total(all('grpc_server_handled_total').filter(one => accepts(one.labels)), one => one.value);
+  const sum = (name, accepts = () => true) => total(all(name).filter(one => accepts(one.labels)), one => one.value);
+  const ofRegions = kind => sum('sampan_regions_requests_total', labels => Object.values(labels).includes(kind));
+  const calls = accepts => sum('grpc_server_handled_total', accepts);
   const succeeded = methods => calls(labels => labels.grpc_code === 'OK' && methods.includes(labels.grpc_method));
   const failures = ['Unavailable', 'DeadlineExceeded', 'ResourceExhausted', 'Internal', 'Unknown', 'DataLoss'];
   return {
@@ -54,10 +56,8 @@ export function digest(text) {
     leases: value('sampan_leases'),
     regions: value('sampan_regions'),
     regionWarnings: value('sampan_regions_warnings'),
-    hasQueue: all('sampan_queue_catalog_has_leader').length > 0,
-    topicBytes: all('sampan_queue_topic_bytes'),
-    topicMessages: all('sampan_queue_topic_messages'),
-    lags: all('sampan_queue_consumer_lag'),
+    messages: sum('sampan_queue_topic_messages'),
+    lag: sum('sampan_queue_consumer_lag'),
     watchers: value('etcd_debugging_mvcc_watcher_total'),
     slowWatchers: value('etcd_debugging_mvcc_slow_watcher_total'),
     memory: value('process_resident_memory_bytes'),
@@ -65,8 +65,8 @@ export function digest(text) {
     peers: new Map(all('etcd_network_active_peers').map(one => [one.labels.Remote, one.value === 1])),
     syncs: bucketsOf(all('etcd_disk_wal_fsync_duration_seconds_bucket')),
     times: bucketsOf(all('grpc_server_handling_seconds_bucket').filter(one => isOfKeys(one.labels))),
-    writes: succeeded(['Put', 'DeleteRange', 'Txn']),
-    reads: succeeded(['Range']),
+    writes: succeeded(['Put', 'DeleteRange', 'Txn']) + ofRegions('write'),
+    reads: succeeded(['Range']) + ofRegions('read'),
     failures: calls(labels => isOfKeys(labels) && failures.includes(labels.grpc_code)),
   };
 }

@@ -8,6 +8,8 @@ const levels = { critical: 'bad', warning: 'warn', note: 'note' };
 // The page describes these itself, because it also knows what the browser reaches.
 const ofAbsent = ['no_majority', 'member_down', 'member_not_started'];
 
+const ofMessages = ['messages_damaged'];
+
 let listed = [];
 let isBusy = false;
 
@@ -19,19 +21,17 @@ export function findProblems() {
   const wells = members.filter(isWell);
   if (wells.length === 0) {
     return [page.answeredAt === 0
-      ? { level: 'bad', text: 'This page cannot read the state of the cluster.', advice: page.failure ?? '' }
+      ? { level: 'bad', text: 'The console cannot read the state of the cluster.', advice: page.failure ?? '' }
       : {
         level: 'bad',
-        text: `No member answers since ${clock(page.answeredAt)}. This page shows what was known then.`,
+        text: `No member answers since ${clock(page.answeredAt)}. The console shows what was known then.`,
         advice: 'Check the network between this computer and the cluster, then whether the servers run.',
       }];
   }
 
   // Without a leader, that is the cause of all other problems.
   const absent = findAbsent(members, wells);
-  const problems = [
-    ...wells.some(member => member.now.hasLeader) ? [...listed, ...absent] : [...absent, ...listed],
-    ...page.alarms.problems];
+  const problems = wells.some(member => member.now.hasLeader) ? [...listed, ...absent] : [...absent, ...listed];
   const order = ['bad', 'warn', 'note'];
   return problems.sort((one, other) => order.indexOf(one.level) - order.indexOf(other.level));
 }
@@ -90,8 +90,10 @@ export async function pollProblems() {
       : survives === 0 ? 'One more failure can stop writes.'
       : `All parts survive ${survives} more ${survives === 1 ? 'failure' : 'failures'}.`;
     listed = problems.filter(({ code, consequence }) => !ofAbsent.includes(code) && !consequence)
-      .map(({ code, severity, text, advice }) => (
-        { level: levels[severity], text, advice, isOfRegions: code === 'unavailable' }));
+      .map(({ code, severity, text, advice }) => ({
+        level: levels[severity], text, advice, isOfRegions: code === 'unavailable',
+        place: ofMessages.includes(code) ? 'messages' : 'cluster',
+      }));
   } catch {
     page.margin = '';
     listed = [{ level: 'note', text: `The list of problems cannot be read from ${url}.`, advice: '' }];

@@ -1,173 +1,199 @@
-// Shows sagas, and hands requests of operators to the instances that execute them.
+// Lists sagas, shows one as a timeline, and repairs it.
 
-import { element, find, setText } from './elements.js';
-import { formatJson } from './keys.js';
+import { addressWith } from './address.js';
+import { h } from './elements.js';
+import { page } from './members.js';
+import { total } from './metrics.js';
 import {
-  author, button, change, keyOf, read, readAll, readNames, root, row, rowsMax, showTable, time, tryRow,
-} from './records.js';
-import { act } from './users.js';
+  badge, banner, button, choice, code, empty, facts, field, filters, heading, json, link, more, note, panel, section,
+  table, time,
+} from './parts.js';
+import { ask, change, confirm } from './requests.js';
+import { number, plural, seconds } from './text.js';
 
-const readMax = 10_000;
-const recentMax = 20;
-const waitMs = 10_000;
-const pollMs = 300;
-const columns = 7;
+const levels = {
+  succeeded: 'good', undone: 'warn', undoing: 'warn', running: 'busy', waiting: 'busy', failing: 'bad',
+  unreadable: 'bad',
+};
+const states = ['open', 'failing', 'running', 'waiting', 'undoing', 'succeeded', 'undone'];
 
-const stepsOf = ({ steps }) => Array.isArray(steps) ? steps.map(Object) : [];
-const isUndoing = ({ state }) => state === 'Undoing';
-const currentOf = value => stepsOf(value)[value.position ?? 0] ?? {};
-const shownStateOf = value => currentOf(value).wait ? 'Waiting' : value.undone ? 'Undoing' : value.state ?? 'Running';
-const stepOf = value => `${stepsOf(value)[value.position ?? 0]?.name ?? '–'}${isUndoing(value) ? '.undo' : ''}`;
+// The search for older sagas of one address.
+let older = {};
 
-export async function showSagas() {
-  const all = await Promise.all((await readNames(`${root}sagas/`)).map(readSagas));
-  const sagas = all.flat().sort((one, other) => rankOf(one) - rankOf(other) || timeOf(one) - timeOf(other));
-  showTable('saga', sagas.slice(0, rowsMax).map(saga => tryRow(saga.id, () => rowOf(saga))));
-  return sagas.length;
+export const sagaTable = rows => table([
+  ['ID', saga => link(saga.id, ['sagas', saga.name, saga.id]), 'name'],
+  ['Saga', saga => [link(saga.name, ['sagas'], { name: saga.name }), more(saga.tenant && `for ${saga.tenant}`)]],
+  ['State', saga => [badge(saga.state, levels[saga.state]), more(saga.step && `at ${saga.step}`)]],
+  ['Error or reason', saga => h('span', { class: 'short' }, saga.problem ?? ''), 'wide'],
+  ['Time', saga => time(saga.at), 'end'],
+], rows, saga => `${saga.name}/${saga.id}`);
+
+export const showSagas = ([name, id], query) => id ? showSaga(name, id) : showList({ name, ...query });
+
+// The member searches for half a second. If that finds nothing, the search continues beside the view, which then gets
+// the result with its next refresh.
+async function search(conditions) {
+  const first = await ask('sagas/list', conditions);
+  if (first.rows.length > 0 || !first.next) {
+    return first;
+  }
+
+  const key = JSON.stringify([page.token, location.hash]);
+  if (older.key !== key) {
+    older = { key };
+  }
+
+  const state = older;
+  state.running ??= searchOlder(conditions, first, state).finally(() => {
+    state.running = null;
+  });
+  return state.found ?? { rows: [], isSearching: true };
 }
 
-// First those that need a person, then other open ones. A record without steps was written by mistake.
-const rankOf = ({ isOpen, value }) => !isOpen ? 2 : value.error || stepsOf(value).length === 0 ? 0 : 1;
+async function searchOlder(conditions, first, state) {
+  const { hash } = location;
+  let found = first;
+  try {
+    while (found.rows.length === 0 && found.next && location.hash === hash) {
+      found = await ask('sagas/list', { ...conditions, before: found.next });
+    }
+  } catch {
+    // The link to older sagas continues where the search has failed.
+  }
 
-// The oldest open ones and the last results come first.
-const timeOf = ({ isOpen, value }) => (isOpen ? 1 : -1) * (typeof value.at === 'string' && Date.parse(value.at) || 0);
+  state.found = found;
+}
 
-async function readSagas(name) {
-  // A saga that ends between the two reads is found by both. Its result counts.
-  const prefix = `${root}sagas/${name}/`;
-  const open = await readAll(`${prefix}open/`, readMax);
-  const [ended, instances, requests] = await Promise.all([
-    read(`${prefix}ended/`, { limit: recentMax, sort_order: 'DESCEND', sort_target: 'CREATE' }),
-    read(`${prefix}instances/`), read(`${prefix}requests/`),
+function describeEmpty({ isSearching, next }) {
+  if (isSearching) {
+    return 'Searching older sagas …';
+  }
+
+  return next ? 'None of the sagas that were searched so far matches.' : 'No saga matches.';
+}
+
+async function showList({ name, state, tenant, id, before }) {
+  const [found, counts] = await Promise.all([
+    search({ name, state, tenant, id, before }),
+
+    // A user can have the permission for only one name.
+    ask('sagas/count').catch(() => ask('sagas/count', { name })),
   ]);
-  const results = new Set(ended.items.map(one => one.name));
-  const owners = new Map(instances.items.map(one => [one.name, one.text]));
-  const requested = new Map(requests.items.map(one => [one.name, one]));
+  if (counts.rows.length === 0) {
+    return [heading('Sagas'), panel('Sagas', empty(
+      'Sagas appear here when an application starts one with the package ', code('Sampan.Sagas'), '.'))];
+  }
+
+  const selected = counts.rows.filter(row => !name || row.name === name);
+  const [open, finished] = [total(selected, row => row.open), total(selected, row => row.finished)];
   return [
-    ...open.filter(one => !results.has(one.name)).map(one => ({
-      ...one, saga: name, id: one.name, isOpen: true, owner: owners.get(one.value.owner),
-      request: requested.get(one.name), hasInstance: owners.size > 0,
+    heading('Sagas', { beside: note(`${number(open)} open, and ${number(finished)} finished recently`) }),
+    panel('Sagas',
+      filters('sagas', [
+        choice('Name', 'name', name, counts.rows.map(row => row.name)), choice('State', 'state', state, states),
+        field('ID begins with', 'id', id), field('Tenant', 'tenant', tenant),
+      ], ['before']),
+      found.rows.length > 0
+        ? h('div', { class: 'moving' }, sagaTable(found.rows))
+        : empty(describeEmpty(found)),
+      (before || found.next) && h('nav', { class: 'pages', 'aria-label': 'Pages of sagas' },
+        before && h('a', { href: addressWith({ before: '' }), 'data-key': 'newest' }, 'Newest'),
+        found.next && h('a', { href: addressWith({ before: found.next }), 'data-key': 'older' }, 'Older'))),
+  ];
+}
+
+async function showSaga(name, id) {
+  const saga = await ask('sagas/show', { name, id });
+  const { request, operator } = saga;
+  return [
+    heading(id, {
+      parents: [link('Sagas', ['sagas']), link(name, ['sagas'], { name })],
+      beside: badge(saga.state, levels[saga.state]),
+      actions: actionsOf(saga),
+    }),
+    saga.state === 'failing' && banner('bad', `${saga.step} needs attention.`, saga.problem),
+    request && banner('busy', 'A request waits for an instance of the application.', describe(request)),
+    operator?.isRefused && banner('warn', 'The last request was refused, because the saga could not follow it.',
+      describe(operator)),
+    h('div', { class: 'columns' },
+      section('Steps', saga.timeline.length > 0
+        ? h('ol', { class: 'timeline' }, saga.timeline.map(showEntry))
+        : empty('The steps of this saga were not recorded.')),
+      h('div', {},
+        section('Details', facts([
+          ['Started', saga.started && time(saga.started)],
+          ['Ended', !saga.isOpen && time(saga.at)],
+          ['Undone because', saga.state !== 'failing' && saga.problem],
+          ['Tenant', saga.tenant && link(saga.tenant, ['tenants'], { q: saga.tenant })],
+          ['Instance', saga.isOpen && (saga.owner ?? 'none')],
+          ['Last request', operator && describe(operator)],
+          ['UUID', saga.uuid && code(saga.uuid)],
+        ])),
+        section('Input', saga.input === null
+          ? empty('The input of a finished saga is kept only until the history of the keys is compacted.')
+          : json(saga.input, 'Input')))),
+  ];
+}
+
+const describe = ({ action, call, by, at, reason }) =>
+  [`${action} ${call} by ${by}, `, time(at), reason && `: ${reason}`];
+
+function showEntry({ name, kind, text, ms, failures, error, by, result }) {
+  const isOver = ms !== undefined;
+  const parts = [
+    by ? `${text}, by ${by}` : text,
+    failures > 0 && `${isOver ? 'after' : 'with at least'} ${plural(failures, 'failed attempt')}`,
+  ];
+  return h('li', { class: kind },
+    h('b', {}, name), isOver && h('span', { class: 'note' }, `at ${seconds(Math.max(0, ms) / 1000)}`),
+    h('p', {}, parts.filter(Boolean).join(' ')),
+    error && h('p', { class: kind === 'done' || kind === 'undone' ? 'note' : 'error' }, error),
+    result && json(result, `Result of ${name}`));
+}
+
+const reason = required => field('Reason, which is stored with the saga', 'reason', '', { required });
+
+// The member lists the actions that the saga allows now.
+function actionsOf(saga) {
+  const { name, id, seen, step, waitsFor } = saga;
+  const repair = (action, question) => () => confirm({
+    ...question, run: values => change('sagas/repair', { ...values, action, name, id, seen }),
+  });
+  const signal = question => () => confirm({
+    ...question, run: values => change('sagas/signal', { ...values, name, id, seen, step: waitsFor }),
+  });
+  const all = {
+    retry: button('Retry', repair('retry', {
+      title: `Retry ${step}`, text: 'The call is made again now. It takes effect at most once.', verb: 'Retry',
+    }), { kind: 'primary' }),
+    undo: button('Undo', repair('undo', {
+      title: `Undo ${name} ${id}?`,
+      text: 'The saga stops, and undoes every step that may have run.',
+      fields: reason(false), verb: 'Undo the saga', isDangerous: true,
     })),
-    ...ended.items.map(one => ({ ...one, saga: name, id: one.name, isOpen: false })),
-  ];
-}
-
-function rowOf(saga) {
-  const { value, isOpen } = saga;
-  const opener = element('button', { type: 'button', className: 'key', ariaExpanded: 'false' }, saga.id);
-  const shown = row(opener, saga.saga, shownStateOf(value), isOpen ? stepOf(value) : '–',
-    value.error ?? value.reason ?? '–', isOpen ? saga.owner ?? 'none' : '–', time(value.at));
-  opener.onclick = () => {
-    if (opener.ariaExpanded === 'true') {
-      shown.nextSibling.remove();
-    } else {
-      shown.after(element('tr', { className: 'value' }, element('td', { colSpan: columns }, ...detailsOf(saga))));
-    }
-
-    opener.ariaExpanded = `${opener.ariaExpanded !== 'true'}`;
+    refuse: button('Refuse', repair('refuse', {
+      title: `Did ${step} have no effect?`,
+      text: 'The step counts as refused, and only the earlier steps are undone. Check the data of its service first: '
+        + 'if the step has taken effect, that effect stays.',
+      fields: reason(true), verb: 'Refuse the step', isDangerous: true,
+    })),
+    resolve: button('Resolve', repair('resolve', {
+      title: `Was ${step} done by hand?`,
+      text: 'It counts as done without a further call, and the saga continues.',
+      fields: [reason(true), saga.needsResult && field('Result of the step, as JSON', 'result', '',
+        { required: true })],
+      verb: 'Resolve the step', isDangerous: true,
+    })),
   };
-  return shown;
-}
-
-function detailsOf(saga) {
-  const { value, isOpen, request } = saga;
-  const record = element('pre', { tabIndex: 0, ariaLabel: 'Record' }, formatJson(saga.text) ?? saga.text);
-  const requests = [[value.operator, 'Last request'], [request?.value, 'Waits for an instance']]
-    .filter(([one]) => one).map(([one, title]) => element('p', {}, `${title}: ${textOf(one)}`));
-  if (!isOpen || stepsOf(value).length === 0) {
-    return [...requests, record];
-  }
-
-  const call = stepOf(value);
   return [
-    element('ol', {}, ...stepsOf(value).map((step, at) => element('li', {}, `${step.name}: ${stateOf(value, at)}`))),
-    ...requests,
-    element('p', {},
-      button('Retry', () => send(saga, 'Retry')), ' ',
-      button('Undo', () => send(saga, 'Undo', `Undo the steps of ${saga.saga} ${saga.id}? Say why.`)), ' ',
-      button('Resolve', () => send(
-        saga, 'Resolve', `Does ${call} of ${saga.saga} ${saga.id} count as done, without a call? Say why.`)),
-      ...canRefuse(value) ? [' ', button('Refuse', () => send(
-        saga, 'Refuse', `Did ${call} of ${saga.saga} ${saga.id} have no effect? Earlier steps are undone. Say why.`))]
-        : []),
-    record,
+    waitsFor && button('Send signal', signal({
+      title: `Send the signal for ${waitsFor}?`, text: 'The saga continues with its next step.', verb: 'Send signal',
+    }), { kind: 'primary' }),
+    waitsFor && button('Refuse signal', signal({
+      title: `Refuse ${waitsFor}?`, text: 'The saga undoes its earlier steps.',
+      fields: field('Reason, which is stored with the saga', 'refusal', '', { required: true, pattern: '.*\\S.*' }),
+      verb: 'Refuse signal', isDangerous: true,
+    })),
+    saga.actions.filter(action => !waitsFor || action === 'undo' || saga.state === 'failing').map(one => all[one]),
   ];
-}
-
-const textOf = ({ action, noEffect, call, by, at, reason, refused }) =>
-  `${noEffect ? 'Refuse' : action} ${call ?? ''} by ${by}, ${time(at)}`
-  + `${refused ? ', refused' : ''}${reason ? `: ${reason}` : ''}`;
-
-function stateOf(value, at) {
-  const position = value.position ?? 0;
-  return isUndoing(value)
-    ? at < position ? 'done, to be undone' : at === position ? 'undo may have run' : 'no effect'
-    : at < position ? value.undone ? 'no effect' : 'done'
-    : at > position ? 'not called' : currentOf(value).wait ? 'waits for its signal' : 'may have run';
-}
-
-// Once the first step without an undo may have run, all others must succeed.
-const canUndo = value => isUndoing(value)
-  || stepsOf(value).slice(0, (value.position ?? 0) + 1).every(step => step.undo || step.check);
-
-const canRefuse = value => !isUndoing(value) && !currentOf(value).finally
-  && stepsOf(value).slice(0, value.position ?? 0).every(step => step.undo || step.check);
-
-function send(saga, action, question) {
-  const note = find('services-note');
-  return act(note, async () => {
-    if (action === 'Undo' && !canUndo(saga.value)) {
-      throw new Error(`${saga.saga} ${saga.id} cannot be undone: a step without an undo may have run.`);
-    }
-
-    if (action === 'Resolve' && !isUndoing(saga.value) && currentOf(saga.value).result) {
-      throw new Error(`${stepOf(saga.value)} needs a result. Use sampan sagas resolve with --result.`);
-    }
-
-    const reason = question ? prompt(question) : '';
-    if (reason === null) {
-      return;
-    }
-
-    const needsReason = { Resolve: 'counts as done', Refuse: 'had no effect' }[action];
-    if (needsReason && !reason.trim()) {
-      throw new Error(`Nothing was changed: say why the step ${needsReason}.`);
-    }
-
-    const key = `${root}sagas/${saga.saga}/requests/${saga.id}`;
-    const kind = action === 'Refuse' ? { action: 'Undo', noEffect: true } : { action };
-    await write(saga, key, { ...kind, by: author(), reason: reason || undefined, call: stepOf(saga.value) });
-    setText(note, `Waiting for ${saga.owner ?? 'an instance'} …`);
-    const isDone = saga.hasInstance && await isGone(key);
-    await showSagas();
-    setText(note, isDone ? `${saga.saga} ${saga.id}: done.`
-      : saga.hasInstance ? 'The instance has not followed the request yet. The request stays.'
-      : 'No instance of the program runs. The request stays, and the next instance follows it.');
-  });
-}
-
-async function write(saga, key, request) {
-  const requirement = (name, revision) =>
-    ({ key: name, target: 'MOD', result: 'EQUAL', mod_revision: revision ?? '0' });
-  const value = keyOf(JSON.stringify({ ...request, at: new Date().toISOString() }));
-  const answer = await change('kv/txn', {
-    compare: [requirement(saga.key, saga.revision), requirement(keyOf(key), saga.request?.revision)],
-    success: [{ request_put: { key: keyOf(key), value } }],
-  });
-  if (!answer.succeeded) {
-    await showSagas();
-    throw new Error(`${saga.saga} ${saga.id} has changed, so nothing was requested. Look at it again.`);
-  }
-}
-
-async function isGone(key) {
-  for (let waited = 0; waited < waitMs; waited += pollMs) {
-    if ((await read(key)).items.every(one => one.name !== '')) {
-      return true;
-    }
-
-    await new Promise(resolve => setTimeout(resolve, pollMs));
-  }
-
-  return false;
 }

@@ -1,107 +1,85 @@
-// Shows what the packages for .NET programs store in the cluster: instances, configuration, jobs, sagas and alarms.
+// Shows the instances of services and the tenants. It disables instances, and changes their weights.
 
-import { clock, list, number } from './text.js';
-import { element, find, setText } from './elements.js';
-import { showAlarms } from './alarms.js';
-import { read, readNames, root, row, rowsMax, showTable, time, tryRow } from './records.js';
-import { showSagas } from './sagas.js';
-import { showTenants } from './tenants.js';
-import { act } from './users.js';
+import {
+  badge, button, buttons, code, field, heading, link, more, pagedTable, pageFields, panel, section, table,
+} from './parts.js';
+import { ask, change, confirm } from './requests.js';
+import { number } from './text.js';
 
-const releasesMax = 10;
+const serviceLink = service => link(service, ['services', service]);
 
-async function showInstances() {
-  const [running, disabled] = await Promise.all([read(`${root}services/`), read(`${root}disabled/`)]);
-  const isDisabled = new Set(disabled.items.map(one => one.name));
-  showTable('instance', running.items.map(({ name, value }) => tryRow(name, () => {
-    const [service, instance = '–'] = name.split('/');
-    const state = `${value.state ?? 'ready'}${isDisabled.has(name) ? ', disabled' : ''}`;
-    return row(instance, service, state, value.zone ?? '–', value.version ?? '–');
-  })));
-  return running.count;
-}
-
-async function showDocuments() {
-  const names = await readNames(`${root}config/`);
-  showTable('document', await Promise.all(names.map(async name => {
-    const { items } = await read(`${root}config/${name}/current`);
-    return tryRow(name, () => documentOf(name, items[0]?.value ?? {}));
-  })));
-  return names.length;
-}
-
-function documentOf(name, { release, rollout, author, time: changed }) {
-  const labels = Object.entries(rollout?.labels ?? {}).map(([label, value]) => `${label}=${value}`);
-  const opener = element('button', { type: 'button', className: 'key', ariaExpanded: 'false' }, name);
-  const shown = row(opener, release ?? '–',
-    rollout ? `release ${rollout.release}: ${list([...labels, `${rollout.percent} %`])}` : '–',
-    `${time(changed)}${author ? ` by ${author}` : ''}`);
-  shown.cells[1].className = 'number';
-  opener.onclick = () => act(find('services-note'), async () => {
-    if (opener.ariaExpanded === 'true') {
-      shown.nextSibling.remove();
-    } else {
-      shown.after(element('tr', { className: 'value' }, element('td', { colSpan: 4 }, await historyOf(name))));
-    }
-
-    opener.ariaExpanded = `${opener.ariaExpanded !== 'true'}`;
-  });
-  return shown;
-}
-
-async function historyOf(name) {
-  const { items } = await read(
-    `${root}config/${name}/releases/`, { limit: releasesMax, sort_order: 'DESCEND', sort_target: 'MOD' });
-  return element('ul', {}, ...items.map(({ name: release, value }) => element('li', {},
-    `Release ${release}, ${time(value.time)}${value.author ? ` by ${value.author}` : ''}`
-      + `${value.note ? `: ${value.note}` : ''}`,
-    element('pre', { tabIndex: 0, ariaLabel: `Values of release ${release}` },
-      value.changes ? `sampan config get ${name} --release ${release}`
-        : Object.entries(value.values ?? {}).map(([key, text]) => `${key}=${hide(text ?? '')}`).join('\n')))));
-}
-
-function hide(text) {
-  return `${text}`.startsWith('jwe:{') ? '(secret)' : text;
-}
-
-async function showJobs() {
-  const rows = [];
-  let count = 0;
-  for (const scheduler of await readNames(`${root}jobs/`)) {
-    const triggers = await read(`${root}jobs/${scheduler}/triggers/`);
-    count += triggers.count;
-    rows.push(...triggers.items.map(({ name, value: { status, trigger } }) => tryRow(name, () => row(
-      name.split('/').map(decodeURIComponent).join('.'), decodeURIComponent(scheduler), status ?? '–',
-      time(trigger?.NextFireTimeUtc), time(trigger?.PreviousFireTimeUtc)))));
-  }
-
-  showTable('job', rows.slice(0, rowsMax));
-  return count;
-}
-
-// A user can have the right to read only some of the tables.
-const allowed = part => part.catch(error => {
-  if (!/permission denied/.test(error.message)) {
-    throw error;
-  }
-
-  return null;
+// The subject has an instance or a version.
+const changeWeight = (service, subject, weight) => confirm({
+  title: `Weight of ${subject.version ? `version ${subject.version} of ${service}` : subject.instance}`,
+  text: 'Instances get requests in proportion to their weights. The usual weight is 100, and with 0 an instance gets '
+    + 'none. An empty field removes the weight that was set.',
+  fields: field('Weight', 'weight', `${weight}`, { inputmode: 'numeric' }),
+  verb: 'Set the weight',
+  run: values => change('services/weight', { ...values, ...subject, service }),
 });
 
-async function showServices() {
-  const parts = [showInstances(), showDocuments(), showTenants(), showJobs(), showSagas(), showAlarms()];
-  const counts = await Promise.all(parts.map(allowed));
-  if (counts.every(count => count === null)) {
-    await parts[0];
-  }
+const toggle = ({ service, name, isDisabled, share }) => confirm({
+  title: `${isDisabled ? 'Enable' : 'Disable'} ${name} of ${service}?`,
+  text: isDisabled
+    ? 'Callers send requests to it again.'
+    : ['It keeps running, but callers send it no new requests until you enable it.',
+      share === 1 && ' It is the only instance that gets requests now.'],
+  verb: isDisabled ? 'Enable' : 'Disable',
+  isDangerous: !isDisabled,
+  run: () => change(isDisabled ? 'services/enable' : 'services/disable', { service, instance: name }),
+});
 
-  const names = ['instance', 'document', 'tenant', 'trigger', 'saga', 'alarm'];
-  const texts = counts.map((count, at) => `${number(count ?? 0)} ${names[at]}${count === 1 ? '' : 's'}`)
-    .filter((_, at) => counts[at] !== null);
-  const hidden = names.filter((_, at) => counts[at] === null).map(name => `${name}s`);
-  setText(find('services-note'), `${list(texts)}`
-    + `${Math.max(...counts) > rowsMax ? `; each table shows at most ${rowsMax}` : ''}, read at ${clock(Date.now())}.`
-    + `${hidden.length > 0 ? ` This user may not read all ${list(hidden)}.` : ''}`);
+function actionsOf(one) {
+  const { service, name, version, weight } = one;
+  const verb = one.isDisabled ? 'Enable' : 'Disable';
+  return buttons(
+    button(verb, () => toggle(one), { label: `${verb} ${name}` }),
+    button('Weight', () => changeWeight(service, { instance: name }, weight), { label: `Weight of ${name}` }),
+    version && button('Version\'s weight', () => changeWeight(service, { version }, weight),
+      { label: `Version's weight for ${name}` }));
 }
 
-find('services-show').onclick = () => act(find('services-note'), showServices);
+export async function showServices([service]) {
+  const answer = await ask('services/list', { ...pageFields(), service });
+  return [
+    heading(service ?? 'Services', { parents: service ? [link('Services', ['services'])] : [] }),
+    panel('Instances', pagedTable(answer, {
+      label: 'instances',
+      columns: [
+        ['Instance', one => link(one.name, ['services', one.service], { q: one.name }), 'name'],
+        ['Service', one => serviceLink(one.service)],
+        ['State', one => badge(one.state, one.state === 'ready' ? 'good' : 'warn')],
+        ['Zone', one => one.zone || '–'],
+        ['Version', one => one.version || '–'],
+        ['Weight', one => [number(one.weight), more(`${number(100 * one.share, 1)} % of requests`)], 'name'],
+        ['Actions', actionsOf],
+      ],
+      keyOf: one => `${one.service}/${one.name}`,
+      ifEmpty: ['Instances appear here while an application with the package ', code('Sampan.Services'), ' runs.'],
+    })),
+    answer.weights.length > 0 && section('Weights that were set', table([
+      ['For', one => `${one.kind} ${one.name}`],
+      ['Service', one => serviceLink(one.service)],
+      ['Weight', one => number(one.weight)],
+      ['Actions', one => button('Change', () => changeWeight(one.service, { [one.kind]: one.name }, one.weight),
+        { label: `Change the weight of ${one.name}` })],
+    ], answer.weights, one => `${one.service} ${one.kind} ${one.name}`)),
+  ];
+}
+
+export async function showTenants() {
+  return [
+    heading('Tenants'),
+    panel('Tenants', pagedTable(await ask('tenants/list', pageFields()), {
+      label: 'tenants',
+      columns: [
+        ['Tenant', one => one.name ? link(one.name, ['sagas'], { tenant: one.name }) : '–'],
+        ['Map', one => link(one.map, ['configuration', one.document])],
+        ['Server', one => one.server],
+        ['State', one => one.name ? badge(one.state, one.state === 'active' ? 'good' : 'warn') : one.state],
+      ],
+      keyOf: one => `${one.map}/${one.name}`,
+      ifEmpty: ['Tenants appear here when a shard map of the package ', code('Sampan.Npgsql'), ' has some.'],
+    })),
+  ];
+}

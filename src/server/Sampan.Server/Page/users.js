@@ -1,41 +1,45 @@
-// Signs in a user when a request needs one.
+// Signs a user in and out. The token stays in this tab, also after a reload.
 
-import { find, setText } from './elements.js';
+import { find, update } from './elements.js';
 import { call, page } from './members.js';
 
-// Runs an action, and shows its error at its place. If it needs a user, the page asks for one and repeats it.
-export async function act(note, action) {
-  try {
-    await action();
-  } catch (error) {
-    if (/user name is empty|invalid auth token/.test(error.message)) {
-      page.token = null;
-      page.afterSignIn = () => act(note, action);
-      setText(find('sign-in-error'), '');
-      find('sign-in').hidden = false;
+function keep(user, token) {
+  Object.assign(page, { user, token });
+  sessionStorage.clear();
+  if (token) {
+    sessionStorage.setItem('user', user);
+    sessionStorage.setItem('token', token);
+  }
+}
+
+export function askForUser() {
+  if (find('sign-in').hidden) {
+    find('sign-in').hidden = false;
+    find('sign-in-form').elements.user.value = page.user ?? '';
+    if (!document.activeElement.matches('input, textarea')) {
       find('sign-in-form').elements.user.focus();
-      setText(note, 'Sign in first.');
-    } else {
-      setText(note, /permission denied/.test(error.message)
-        ? `The user ${page.user} may not read this. Type a prefix that this user may read.`
-        : `${error.message}`);
     }
   }
+}
+
+// A reload removes everything that the user has seen.
+export function signOut() {
+  keep(null, null);
+  location.reload();
 }
 
 find('sign-in-form').onsubmit = async event => {
   event.preventDefault();
   const { user, password } = event.target.elements;
   try {
-    page.token = (await call('auth/authenticate', { name: user.value, password: password.value })).token;
-    page.user = user.value;
+    page.token = null;
+    const { token } = await call('auth/authenticate', { name: user.value.trim(), password: password.value });
+    keep(user.value.trim(), token);
     password.value = '';
+    update(find('sign-in-error'));
     find('sign-in').hidden = true;
-    setText(find('user'), `Signed in as ${page.user}, until this page is closed.`);
-    await page.afterSignIn();
-  } catch (error) {
-    setText(find('sign-in-error'), /authentication failed/.test(error.message)
-      ? 'User or password is wrong.'
-      : error.message);
+    dispatchEvent(new Event('changed'));
+  } catch ({ message }) {
+    update(find('sign-in-error'), /authentication failed/.test(message) ? 'The user or password is wrong.' : message);
   }
 };

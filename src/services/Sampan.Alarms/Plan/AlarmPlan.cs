@@ -39,6 +39,13 @@ internal static class AlarmPlan
             .OrderBy(report => report.Kind),
     ];
 
+    /// <summary>Returns a report for each alarm that is active, and that the receiver knows to be active.</summary>
+    public static IEnumerable<AlarmReport> ListRenewals(
+        IReadOnlyDictionary<string, Alarm> active, Announcements known) =>
+        from told in known.Alarms
+        where told.Value is { EndedAt: null, MayBeOver: false } && active.ContainsKey(told.Key)
+        select new AlarmReport(ReportKind.Reminder, active[told.Key], told.Value.Since);
+
     /// <summary>Returns the message with some of the reports that are due.</summary>
     public static DueMessage MessageOf(Announcements known, IReadOnlyList<AlarmReport> reports, DateTimeOffset now) =>
         new(reports, After(known, reports, now));

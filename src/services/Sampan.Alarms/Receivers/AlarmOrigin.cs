@@ -5,9 +5,15 @@ namespace Sampan.Receivers;
 /// <summary>The cluster that a message comes from.</summary>
 /// <param name="Cluster">Its name.</param>
 /// <param name="Options">The options with which a command reaches it, such as <c>--endpoints host:2379</c>.</param>
-/// <param name="Page">The address of its dashboard; empty if it has none.</param>
+/// <param name="Page">The address of its console; empty if it has none.</param>
 internal sealed record AlarmOrigin(string Cluster, string Options, string Page = "")
 {
+    // The name of a cause can be long, and chats limit the size of a message.
+    private const int LinkLengthMax = 250;
+
+    /// <summary>The root of the alarms, if it is not the default.</summary>
+    public string? Root { get; init; }
+
     /// <summary>Returns the origin for an application, which knows only the addresses of its cluster.</summary>
     public static AlarmOrigin Of(EtcdConnection connection)
     {
@@ -21,6 +27,25 @@ internal sealed record AlarmOrigin(string Cluster, string Options, string Page =
     /// <summary>Returns the options for a member. Without a scheme, chats do not take the address for a link.</summary>
     public static string OptionsOf(Uri member) =>
         $"--endpoints {(member.Scheme is "https" ? "https://" : string.Empty)}{member.Host}:{member.Port}";
+
+    /// <summary>Returns the address in the console for a message; empty without a console, or if all is over.</summary>
+    public string LinkTo(IReadOnlyList<AlarmReport> reports)
+    {
+        var lasting = reports.Where(report => report.Kind != ReportKind.Over).ToArray();
+        if (Page.Length == 0 || lasting.Length == 0)
+        {
+            return string.Empty;
+        }
+
+        var place = lasting is [var only] ? AlarmLinks.Of(only.Alarm) : "/alarms";
+        if (place.Length > LinkLengthMax)
+        {
+            place = $"/alarms/{lasting[0].Alarm.Name}";
+        }
+
+        var separator = place.Contains('?', StringComparison.Ordinal) ? '&' : '?';
+        return Root is null ? $"{Page}#{place}" : $"{Page}#{place}{separator}root={Uri.EscapeDataString(Root)}";
+    }
 
     /// <summary>Returns the last line of a message: the cluster, and the next command if an alarm lasts.</summary>
     public string LineAfter(IReadOnlyList<AlarmReport> reports) =>

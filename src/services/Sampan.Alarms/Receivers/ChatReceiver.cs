@@ -99,5 +99,6 @@ internal abstract class ChatReceiver(string name, ReceiverSettings settings, Ala
         Escape(string.Join('\n', reports.Select(AlarmText.Line)));
 
     private string EndOf(IReadOnlyList<AlarmReport> reports) =>
-        $"\n{PlainText.Line(Escape(origin.LineAfter(reports)), bytesMax: LastLineBytesMax)}";
+        $"\n{PlainText.Line(Escape(origin.LineAfter(reports)), bytesMax: LastLineBytesMax)}"
+        + (origin.LinkTo(reports) is { Length: > 0 } link ? $"\n{Escape(link)}" : string.Empty);
 }

@@ -141,11 +141,13 @@ internal sealed class DingTalkReceiver : IAlarmReceiver
         var title = reports.Count == 1
             ? AlarmText.Line(reports[0])
             : string.Create(CultureInfo.InvariantCulture, $"{reports.Count} alarms");
+        var next = Escape(_origin.LineAfter(reports))
+            + (_origin.LinkTo(reports) is { Length: > 0 } link ? $" [Open the console]({link})" : string.Empty);
         var message = new DingTalkMessage
         {
             Markdown = new DingTalkText(
                 $"[{_origin.Cluster}] {PlainText.Line(title, TitleLengthMax)}",
-                $"{lines}\n\n{Escape(_origin.LineAfter(reports))}\n\n{_settings.Keyword}{mentions}".TrimEnd()),
+                $"{lines}\n\n{next}\n\n{_settings.Keyword}{mentions}".TrimEnd()),
             At = new DingTalkMentions { AtMobiles = [.. _settings.Mention], IsAtAll = _settings.MentionAll },
         };
         return JsonSerializer.Serialize(message, AlarmJson.Readable.DingTalkMessage);

@@ -8,6 +8,9 @@ internal interface IAlarmReceiver
     /// <summary>The name, which distinguishes it from other receivers, also after a restart.</summary>
     string Name { get; }
 
+    /// <summary>How often it must get all active alarms again, also acknowledged ones; null if it need not.</summary>
+    TimeSpan? RenewalInterval => null;
+
     /// <summary>
     /// Divides reports into the messages that it can get now, at least one. Reports that are left out stay due.
     /// </summary>

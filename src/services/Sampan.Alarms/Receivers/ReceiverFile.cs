@@ -8,7 +8,7 @@ namespace Sampan.Receivers;
 /// </summary>
 internal static class ReceiverFile
 {
-    private const string DingTalk = "dingtalk", Webhook = "webhook";
+    private const string DingTalk = "dingtalk", Webhook = "webhook", Alertmanager = "alertmanager";
     private const string WeCom = "wecom", Feishu = "feishu", Slack = "slack";
     private const int KeywordLengthMax = 100;
     private const string DingTalkAddress = "https://oapi.dingtalk.com/robot/send";
@@ -82,8 +82,8 @@ internal static class ReceiverFile
     {
         var isDingTalk = settings.Type is DingTalk;
         Require(
-            settings.Type is DingTalk or WeCom or Feishu or Slack or Webhook,
-            $"{name}.type must be {DingTalk}, {WeCom}, {Feishu}, {Slack} or {Webhook}");
+            settings.Type is DingTalk or WeCom or Feishu or Slack or Alertmanager or Webhook,
+            $"{name}.type must be {DingTalk}, {WeCom}, {Feishu}, {Slack}, {Alertmanager} or {Webhook}");
         if (isDingTalk && settings.Url.Length == 0)
         {
             settings = settings with { Url = DingTalkAddress };
@@ -100,11 +100,13 @@ internal static class ReceiverFile
             settings is { Type: DingTalk or Feishu } or { Secret: "", Keyword: "" },
             $"{name} has a secret or keyword; only the types {DingTalk} and {Feishu} have them");
         Require(
-            settings is { Type: DingTalk or Webhook } or { Token: "" },
-            $"{name}.token is only for the types {DingTalk} and {Webhook}; put the whole address into url");
+            settings is { Type: DingTalk or Alertmanager or Webhook } or { Token: "" },
+            $"{name}.token is only for the types {DingTalk}, {Alertmanager} and {Webhook}; put the whole address "
+                + "into url");
         Require(
-            settings is { Type: not Webhook } or { Mention: [], MentionAll: false },
-            $"{name} is a webhook; only chat services have mention and mentionAll");
+            settings is { Type: not (Webhook or Alertmanager) } or { Mention: [], MentionAll: false },
+            $"{name} is {(settings.Type is Webhook ? "a webhook" : "an Alertmanager")}; only chat services have "
+                + "mention and mentionAll");
         Require(
             settings.Keyword.Length <= KeywordLengthMax,
             $"{name}.keyword has {settings.Keyword.Length} characters; it can have {KeywordLengthMax}");

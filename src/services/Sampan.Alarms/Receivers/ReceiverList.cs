@@ -67,6 +67,7 @@ internal sealed class ReceiverList : IDisposable
         "wecom" => new WeComReceiver(name, settings, _origin, _http),
         "feishu" => new FeishuReceiver(name, settings, _origin, _http, _time),
         "slack" => new SlackReceiver(name, settings, _origin, _http),
+        "alertmanager" => new AlertmanagerReceiver(name, settings, _origin, _http, _time),
         _ => new WebhookReceiver(name, settings, _origin, _http, _time),
     };
 }

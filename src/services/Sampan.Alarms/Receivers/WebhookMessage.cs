@@ -29,7 +29,7 @@ internal sealed record WebhookMessage
     /// <summary>The annotations that all alerts have.</summary>
     public required IReadOnlyDictionary<string, string> CommonAnnotations { get; init; }
 
-    /// <summary>Where people find the alarms; empty if the cluster has no dashboard.</summary>
+    /// <summary>Where people find the alarms; empty if the cluster has no console.</summary>
     [JsonPropertyName("externalURL")]
     public string ExternalUrl { get; init; } = string.Empty;
 

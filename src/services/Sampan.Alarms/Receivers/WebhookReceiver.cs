@@ -1,6 +1,3 @@
-using System.Globalization;
-using System.Security.Cryptography;
-using System.Text;
 using System.Text.Json;
 using Sampan.Plan;
 
@@ -11,9 +8,6 @@ namespace Sampan.Receivers;
 /// </summary>
 internal sealed class WebhookReceiver : IAlarmReceiver
 {
-    private const string Firing = "firing", Resolved = "resolved";
-    private const int FingerprintBytes = 8;
-
     private readonly ReceiverSettings _settings;
     private readonly AlarmOrigin _origin;
     private readonly HttpClient _http;
@@ -44,10 +38,10 @@ internal sealed class WebhookReceiver : IAlarmReceiver
     public async Task SendAsync(IReadOnlyList<AlarmReport> reports, CancellationToken cancellation)
     {
         var report = reports.Single();
-        var alert = AlertOf(report);
+        var alert = WebhookAlert.Of(report, _origin, _time.GetUtcNow());
         var message = new WebhookMessage
         {
-            GroupKey = KeyOf(report.Alarm),
+            GroupKey = WebhookAlert.KeyOf(report.Alarm, _origin),
             Status = alert.Status,
             Receiver = Name,
             GroupLabels = alert.Labels,
@@ -59,33 +53,5 @@ internal sealed class WebhookReceiver : IAlarmReceiver
         var json = JsonSerializer.Serialize(message, AlarmJson.Readable.WebhookMessage);
         var token = _settings.Token.Length > 0 ? _settings.Token : null;
         await Delivery.PostAsync(_http, new Uri(_settings.Url), json, token, cancellation).ConfigureAwait(false);
-    }
-
-    // The key that Alertmanager gives a group with these labels.
-    private string KeyOf(Alarm alarm) => $"{{}}:{{alertname=\"{alarm.Name}\", cluster=\"{_origin.Cluster}\"}}";
-
-    private WebhookAlert AlertOf(AlarmReport report)
-    {
-        var (kind, alarm, since) = report;
-        var isOver = kind == ReportKind.Over;
-        return new WebhookAlert
-        {
-            Status = isOver ? Resolved : Firing,
-            Labels = new Dictionary<string, string>(StringComparer.Ordinal)
-            {
-                ["alertname"] = alarm.Name,
-                ["cluster"] = _origin.Cluster,
-            },
-            Annotations = new Dictionary<string, string>(StringComparer.Ordinal)
-            {
-                ["summary"] = AlarmText.Line(report),
-                ["description"] = _origin.LineAfter([report]),
-                ["count"] = alarm.Count.ToString(CultureInfo.InvariantCulture),
-            },
-            StartsAt = since.UtcDateTime,
-            EndsAt = (isOver ? _time.GetUtcNow() : default).UtcDateTime,
-            Fingerprint = Convert.ToHexStringLower(
-                SHA256.HashData(Encoding.UTF8.GetBytes(KeyOf(alarm))).AsSpan(0, FingerprintBytes)),
-        };
     }
 }

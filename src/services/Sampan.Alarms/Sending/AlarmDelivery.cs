@@ -9,6 +9,8 @@ namespace Sampan.Sending;
 /// <summary>Sends alarms to one receiver, so that a slow one delays no other. One caller at a time.</summary>
 internal sealed class AlarmDelivery
 {
+    private const int RenewalsMax = 100;
+
     private static readonly AlarmItem _refusedText = new("default", "The receiver has refused the text of this alarm.");
 
     private readonly IAlarmStore _store;
@@ -22,6 +24,7 @@ internal sealed class AlarmDelivery
     private Announcements? _known;
     private bool _isStored = true;
     private bool _hasPassedTest;
+    private long? _renewedAt;
 
     // Of the first failure since the receiver had all messages, by the monotonic clock.
     private long? _failingSince;
@@ -128,6 +131,7 @@ internal sealed class AlarmDelivery
             await KeepAsync(due.After, ended).ConfigureAwait(false);
         }
 
+        await MaybeRenewAsync(receiver, active, _known, ended).ConfigureAwait(false);
         if (_hasAccepted && _retries.IsEmpty)
         {
             if (_failingSince is not null)
@@ -136,6 +140,29 @@ internal sealed class AlarmDelivery
             }
 
             (_failingSince, Health) = (null, ReceiverHealth.Working);
+        }
+    }
+
+    // A renewal tells the receiver nothing new, so it is not stored.
+    private async Task MaybeRenewAsync(
+        IAlarmReceiver receiver,
+        IReadOnlyDictionary<string, Alarm> active,
+        Announcements known,
+        CancellationToken ended)
+    {
+        _renewedAt ??= _time.GetTimestamp();
+        if (receiver.RenewalInterval is not { } interval || _time.GetElapsedTime(_renewedAt.Value) < interval)
+        {
+            return;
+        }
+
+        _renewedAt = _time.GetTimestamp();
+        foreach (var reports in AlarmPlan.ListRenewals(active, known).Chunk(RenewalsMax))
+        {
+            if (!await DeliverAsync(receiver, reports, ended).ConfigureAwait(false))
+            {
+                return;
+            }
         }
     }
 

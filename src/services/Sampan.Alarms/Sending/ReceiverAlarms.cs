@@ -1,7 +1,7 @@
 namespace Sampan.Sending;
 
 /// <summary>
-/// The alarms <c>alarms.RECEIVER</c>. Their keys exist from the first failure, so that commands and the dashboard show
+/// The alarms <c>alarms.RECEIVER</c>. Their keys exist from the first failure, so that commands and the console show
 /// them. Messages do not depend on these keys: a failure that ends within ten minutes must wake no one.
 /// </summary>
 internal sealed class ReceiverAlarms(

@@ -15,6 +15,9 @@ internal sealed class DocumentDraft(string document, Release main, IReadOnlyList
     /// <summary>The origin of the exported file that has these values; null if there is none.</summary>
     public string? Import { get; set; }
 
+    /// <inheritdoc cref="Release.Shape"/>
+    public string? Shape { get; set; } = main.Shape;
+
     /// <summary>The secrets among the values.</summary>
     public List<SecretValue> Secrets => SecretValue.AllOf(document, Values);
 

@@ -22,6 +22,9 @@ internal sealed class DocumentPublisher(
     private readonly ConfigurationKeys _keys = new(connection.Root);
     private readonly DocumentReader _reader = new(connection, document, releases);
 
+    /// <summary>The revision of the state that the administrator has seen; null to change the present state.</summary>
+    public long? SeenRevision { get; init; }
+
     /// <summary>
     /// Publishes a release with the changed values of the main one. With a rollout, only its instances use the release.
     /// Returns its number, or null if nothing differs from the main release.
@@ -37,7 +40,7 @@ internal sealed class DocumentPublisher(
     public async Task<(int? Release, DocumentDraft Draft)> ChangeAsync(
         Action<DocumentDraft> change, Rollout? rollout, string? note, CancellationToken cancellation)
     {
-        var (state, revision) = await _reader.ReadStateAsync(cancellation).ConfigureAwait(false);
+        var (state, revision) = await ReadStateAsync(cancellation).ConfigureAwait(false);
         if (state.Rollout is { } running)
         {
             throw new PublishException(
@@ -57,7 +60,13 @@ internal sealed class DocumentPublisher(
         int? published = null;
         if (!draft.Values.SequenceEqual(main.Values))
         {
-            var release = new Release { Base = state.Release, Values = draft.Values, Import = draft.Import };
+            var release = new Release
+            {
+                Base = state.Release,
+                Values = draft.Values,
+                Import = draft.Import,
+                Shape = draft.Shape,
+            };
             (var number, revision) = await AddReleaseAsync(
                 transaction, (state, revision, main), release, note, cancellation).ConfigureAwait(false);
             published = number;
@@ -88,7 +97,7 @@ internal sealed class DocumentPublisher(
     /// <summary>Changes which instances use the release that is being rolled out. Returns its number.</summary>
     public async Task<int> ChangeRolloutAsync(Rollout rollout, CancellationToken cancellation)
     {
-        var (state, revision) = await _reader.ReadStateAsync(cancellation).ConfigureAwait(false);
+        var (state, revision) = await ReadStateAsync(cancellation).ConfigureAwait(false);
         var running = state.Rollout ?? throw NoRollout();
         var next = state with { Rollout = rollout with { Release = running.Release } };
         await WriteAsync(new EtcdTransaction(), next, revision, cancellation).ConfigureAwait(false);
@@ -100,7 +109,7 @@ internal sealed class DocumentPublisher(
     /// </summary>
     public async Task<int> PromoteAsync(bool isForced, CancellationToken cancellation)
     {
-        var (state, revision) = await _reader.ReadStateAsync(cancellation).ConfigureAwait(false);
+        var (state, revision) = await ReadStateAsync(cancellation).ConfigureAwait(false);
         var number = state.Rollout?.Release ?? throw NoRollout();
         var instances = isForced ? [] : await _reader.ReadInstancesAsync(cancellation).ConfigureAwait(false);
         foreach (var instance in instances)
@@ -133,7 +142,7 @@ internal sealed class DocumentPublisher(
     public async Task<(int Release, IReadOnlyList<string> Exposed)> RollBackAsync(
         PrivateKey? key, CancellationToken cancellation)
     {
-        var (state, revision) = await _reader.ReadStateAsync(cancellation).ConfigureAwait(false);
+        var (state, revision) = await ReadStateAsync(cancellation).ConfigureAwait(false);
         var (transaction, next) = (new EtcdTransaction(), state with { Rollout = null });
         List<string> exposed = [];
         if (state.Rollout is null)
@@ -196,6 +205,16 @@ internal sealed class DocumentPublisher(
         await WriteAsync(transaction, cancellation).ConfigureAwait(false);
     }
 
+    private async Task<(DocumentState State, long Revision)> ReadStateAsync(CancellationToken cancellation)
+    {
+        var (state, revision) = await _reader.ReadStateAsync(cancellation).ConfigureAwait(false);
+        return (SeenRevision ?? revision) == revision ? (state, revision) : throw Outdated(state);
+    }
+
+    private PublishException Outdated(DocumentState now) => new(
+        $"{now.Author} has changed {document} in the meantime; its newest release is {now.Last}. Nothing was "
+        + $"overwritten. See `sampan config history {document}`, and repeat your change if it is still right.");
+
     private PublishException NoRollout() => new(
         $"No release of {document} is being rolled out. "
         + $"`sampan config set {document} NAME=VALUE --percent 10` begins a rollout.");
@@ -219,6 +238,12 @@ internal sealed class DocumentPublisher(
             Values = release.Values,
         };
         var isMap = ReleaseFormats.IsTenantMap(document, release.Values);
+        if (!isMap && stored with { Shape = release.Shape } is var shaped && Fits(shaped.ToJson()))
+        {
+            // A document near the limit has no space for its shape, and is exported with full names.
+            stored = shaped;
+        }
+
         var parts = !isMap
             || await ReleaseFormats.IsCompleteAsync(_reader, main, stored, cancellation).ConfigureAwait(false)
             ? [TextOf(stored)]
@@ -251,6 +276,8 @@ internal sealed class DocumentPublisher(
 
         return (number, revision);
     }
+
+    private static bool Fits(string text) => Encoding.UTF8.GetByteCount(text) <= SizeBytesMax;
 
     private static string TextOf(StoredRelease release) =>
         release.ToJson() is var text && Encoding.UTF8.GetByteCount(text) is var sizeBytes && sizeBytes <= SizeBytesMax
@@ -292,9 +319,7 @@ internal sealed class DocumentPublisher(
         if (!result.IsApplied)
         {
             var (now, _) = await _reader.ReadStateAsync(cancellation).ConfigureAwait(false);
-            throw new PublishException(
-                $"{now.Author} has changed {document} in the meantime; its newest release is {now.Last}. Nothing was "
-                + $"overwritten. See `sampan config history {document}`, and repeat your change if it is still right.");
+            throw Outdated(now);
         }
 
         // If an attempt without an answer took effect, the result has the keys that it wrote. The state can be newer.

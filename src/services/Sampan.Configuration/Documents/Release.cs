@@ -9,6 +9,11 @@ internal sealed record Release
     /// <summary>For a new release, what becomes its <see cref="StoredRelease.Import"/>.</summary>
     public string? Import { get; init; }
 
+    /// <summary>
+    /// The JSON of the last imported file without its values, for exports; null if there was none. Instances ignore it.
+    /// </summary>
+    public string? Shape { get; init; }
+
     /// <summary>What is stored of it; null if it is stored with all its values.</summary>
     public ReleaseChanges? Changes { get; init; }
 

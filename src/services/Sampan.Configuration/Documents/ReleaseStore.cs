@@ -53,7 +53,7 @@ internal sealed class ReleaseStore(EtcdConnection connection, string document, R
         }
 
         cache.Keep(newest, values);
-        return new Release { Base = release.Base, Changes = release.Changes, Values = values };
+        return new Release { Base = release.Base, Changes = release.Changes, Shape = release.Shape, Values = values };
     }
 
     /// <summary>Returns the releases that neither this release nor a later one needs, the oldest first.</summary>

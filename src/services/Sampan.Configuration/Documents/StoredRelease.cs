@@ -29,6 +29,9 @@ internal sealed record StoredRelease
     /// <summary>The origin of the exported file whose import has made it; null if there is none.</summary>
     public string? Import { get; init; }
 
+    /// <inheritdoc cref="Release.Shape"/>
+    public string? Shape { get; init; }
+
     /// <summary>Format 1: all values.</summary>
     [MayContainNull]
     public IDictionary<string, string?>? Values { get; init; }

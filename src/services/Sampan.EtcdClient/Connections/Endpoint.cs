@@ -8,7 +8,7 @@ namespace Sampan.Connections;
 internal sealed class Endpoint : IDisposable
 {
     private readonly SslClientAuthenticationOptions _tls;
-    private readonly GrpcChannel _channel;
+    private readonly GrpcChannel? _channel;
 
     /// <summary>An endpoint without a connection.</summary>
     public Endpoint(Uri address, SslClientAuthenticationOptions tls)
@@ -20,6 +20,14 @@ internal sealed class Endpoint : IDisposable
         Invoker = _channel.CreateCallInvoker();
     }
 
+    /// <summary>The member in whose process this code runs.</summary>
+    public Endpoint(CallInvoker own)
+    {
+        Address = new Uri("http://this-member");
+        _tls = new();
+        Invoker = own;
+    }
+
     /// <summary>Scheme, host and port.</summary>
     public Uri Address { get; }
 
@@ -27,8 +35,8 @@ internal sealed class Endpoint : IDisposable
     public CallInvoker Invoker { get; }
 
     /// <summary>The same member with a new connection.</summary>
-    public Endpoint Renew() => new(Address, _tls);
+    public Endpoint Renew() => _channel is null ? new(Invoker) : new(Address, _tls);
 
     /// <summary>Closes the connection. Its calls fail.</summary>
-    public void Dispose() => _channel.Dispose();
+    public void Dispose() => _channel?.Dispose();
 }

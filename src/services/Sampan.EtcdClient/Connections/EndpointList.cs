@@ -1,5 +1,6 @@
 using System.Net.Security;
 using System.Security.Cryptography;
+using Grpc.Core;
 
 namespace Sampan.Connections;
 
@@ -16,9 +17,9 @@ internal sealed class EndpointList : IDisposable
     private bool _isDisposed;
 
     /// <summary>Begins with a random endpoint, so that many processes do not all use the first one.</summary>
-    public EndpointList(IEnumerable<Uri> addresses, SslClientAuthenticationOptions tls)
+    public EndpointList(IEnumerable<Uri> addresses, SslClientAuthenticationOptions tls, CallInvoker? own = null)
     {
-        _endpoints = [.. addresses.Select(address => new Endpoint(address, tls))];
+        _endpoints = own is null ? [.. addresses.Select(address => new Endpoint(address, tls))] : [new Endpoint(own)];
         (_tls, _configured) = (tls, _endpoints.Length);
         _current = RandomNumberGenerator.GetInt32(_endpoints.Length);
     }

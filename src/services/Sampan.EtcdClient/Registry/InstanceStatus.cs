@@ -9,4 +9,17 @@ internal sealed record InstanceStatus(string Service, string Name, InstanceRecor
 {
     /// <summary>Its weight, as callers see it.</summary>
     public int Weight { get; init; } = Weighting.Default;
+
+    /// <summary>Whether callers send it new requests, if it has a weight.</summary>
+    public bool IsServing => this is { IsDisabled: false, Record.State: InstanceState.Ready };
+
+    /// <summary>Its state in words.</summary>
+    public string State
+    {
+        get
+        {
+            var state = Record is { } record ? $"{record.State}".ToLowerInvariant() : "not registered";
+            return IsDisabled ? $"disabled, {state}" : state;
+        }
+    }
 }

@@ -46,6 +46,9 @@ internal sealed record EndedSaga
     /// <summary>The signals that have ended a wait, by the names of their steps.</summary>
     public Dictionary<string, SagaSignal>? Signals { get; init; }
 
+    /// <inheritdoc cref="SagaRecord.Calls"/>
+    public IReadOnlyList<PastCall>? Calls { get; init; }
+
     /// <summary>The result of a record whose state is the last one.</summary>
     public static EndedSaga Of(SagaRecord record, JsonElement identity, DateTimeOffset now) => new()
     {
@@ -61,5 +64,6 @@ internal sealed record EndedSaga
         At = now,
         Results = record.Results,
         Signals = record.Signals,
+        Calls = record.Calls,
     };
 }

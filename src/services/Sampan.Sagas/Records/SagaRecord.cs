@@ -76,6 +76,13 @@ internal sealed record SagaRecord
     /// <summary>The signals that have ended a wait, by the names of their steps.</summary>
     public Dictionary<string, SagaSignal>? Signals { get; init; }
 
+    /// <summary>The latest calls that are over. Instances of release 0.3 add none.</summary>
+    public IReadOnlyList<PastCall>? Calls { get; init; }
+
+    /// <summary>How often the current call had failed when <see cref="Error"/> was written.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public int Failures { get; init; }
+
     /// <summary>When a wait last began or ended. Timeouts and the time limit count from then.</summary>
     public DateTimeOffset? Since { get; init; }
 
@@ -115,6 +122,10 @@ internal sealed record SagaRecord
             Results = new(Results ?? [], StringComparer.Ordinal) { [Call] = value },
         }
         : this;
+
+    /// <summary>Returns this record with a further call that is over.</summary>
+    public SagaRecord With(PastCall call) =>
+        this with { Calls = [.. (Calls ?? []).TakeLast(PastCall.CountMax - 1), call], Failures = 0 };
 
     /// <summary>Returns this record with the signal of the current step.</summary>
     public SagaRecord With(SagaSignal signal) =>

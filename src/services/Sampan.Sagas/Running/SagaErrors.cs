@@ -20,6 +20,12 @@ internal struct SagaErrors(TimeProvider time)
     /// <summary>Whether people must be told.</summary>
     public readonly bool IsAlarm => _count >= AlarmCount;
 
+    /// <summary>The number of errors.</summary>
+    public readonly int Count => _count;
+
+    /// <summary>The reason of the latest error.</summary>
+    public string? Last { get; set; }
+
     /// <summary>Counts an error. Returns how long to wait before the next call.</summary>
     /// <param name="isBusy">Whether an earlier call of the step still runs.</param>
     /// <param name="delays">The delays of the step; null for the default.</param>

@@ -292,6 +292,7 @@ internal sealed class SagaOwner
     private async Task<SagaProgress> RetryLaterAsync(
         SagaRecord record, string reason, CallResult result, CancellationToken ending, CancellationToken lost)
     {
+        _errors.Last = reason;
         var delay = _errors.Add(result == CallResult.Busy, _context.Calls.RetryDelaysOf(record));
         if (HasTimeLimit(record) && SagaPlan.HasTimeLimit(record.Steps, PositionOf(record), _mayHaveRun))
         {
@@ -363,8 +364,8 @@ internal sealed class SagaOwner
                 SagaAlarms.BehindText(_context.Keys, Saga, reason),
             _ => SagaAlarms.FailureText(_context.Keys, Saga, reason),
         };
-        var written = await _store.WriteAsync(
-            Saga, record with { Error = reason }, [new SagaAlarm(alarm, text)], used: null, lost)
+        var failing = record with { Error = reason, Failures = _errors.Count };
+        var written = await _store.WriteAsync(Saga, failing, [new SagaAlarm(alarm, text)], used: null, lost)
             .ConfigureAwait(false);
         if (written is null)
         {
@@ -410,7 +411,6 @@ internal sealed class SagaOwner
             return await RefuseAsync(request, lost).ConfigureAwait(false);
         }
 
-        _errors = new SagaErrors(_context.Time);
         var why = request.Action == SagaAction.Undo ? $"{request.By}: {request.Reason ?? "undone by hand"}" : null;
         var changed = record.With(request.Result) with { Operator = request with { Result = null } };
         if (request.Action == SagaAction.Resolve && at.State == SagaState.Running)
@@ -421,7 +421,9 @@ internal sealed class SagaOwner
             };
         }
 
-        return await MoveAsync(changed, next.Value, why, KeyOf(request), lost).ConfigureAwait(false);
+        var progress = await MoveAsync(changed, next.Value, why, KeyOf(request), lost).ConfigureAwait(false);
+        _errors = new SagaErrors(_context.Time);
+        return progress;
     }
 
     private bool CanStoreResult(SagaRecord record, SagaRequest request) => request.Result is not { } result
@@ -450,6 +452,11 @@ internal sealed class SagaOwner
         SagaRecord record, SagaPosition next, string? reason, UsedKey? used, CancellationToken lost)
     {
         var before = Saga;
+        if (next != PositionOf(record))
+        {
+            record = record.With(DescribeCall(record, reason));
+        }
+
         var hasMoved = next != PositionOf(record) || (before.Record.Unverified && !record.Unverified);
         var changes = new List<SagaAlarm>();
         if (hasMoved && record.Error is not null)
@@ -510,6 +517,17 @@ internal sealed class SagaOwner
 
         return SagaProgress.Continues;
     }
+
+    // A failure begins with the name of its step or of its operator.
+    private PastCall DescribeCall(SagaRecord record, string? failure) => new()
+    {
+        Name = record.Call,
+        Ms = (long)(_context.Time.GetUtcNow() - record.At).TotalMilliseconds,
+        Retries = Math.Max(_errors.Count, record.Failures),
+        Failed = failure is not null,
+        Error = failure?.Split(": ", 2)[^1] ?? _errors.Last ?? record.Error,
+        By = ReferenceEquals(record.Operator, Saga.Record.Operator) ? null : record.Operator?.By,
+    };
 
     private void Keep(OpenSaga saga)
     {

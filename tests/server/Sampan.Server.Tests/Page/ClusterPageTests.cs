@@ -13,7 +13,7 @@ public sealed class ClusterPageTests : IDisposable
     private static readonly (string Path, string Type)[] _files =
     [
         ("/ui/", "text/html"), ("/ui/page.css", "text/css"), ("/ui/page.js", "text/javascript"),
-        ("/ui/keys.js", "text/javascript"), ("/ui/regions.js", "text/javascript"), ("/ui/icon.svg", "image/svg+xml"),
+        ("/ui/keys.js", "text/javascript"), ("/ui/cluster.js", "text/javascript"), ("/ui/icon.svg", "image/svg+xml"),
     ];
 
     private readonly string _folder = Directory.CreateTempSubdirectory("sampan-page-").FullName;

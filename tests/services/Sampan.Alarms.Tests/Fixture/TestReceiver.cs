@@ -11,6 +11,8 @@ internal sealed class TestReceiver(string name) : IAlarmReceiver
 
     public string Name => name;
 
+    public TimeSpan? RenewalInterval { get; set; }
+
     /// <summary>Why it refuses messages.</summary>
     public string? Refusal { get; set; }
 

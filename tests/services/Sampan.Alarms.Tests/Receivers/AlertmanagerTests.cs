@@ -12,7 +12,7 @@ using Sampan.TestSupport.Processes;
 
 namespace Sampan.Alarms.Tests.Receivers;
 
-/// <summary>Compares the messages of a webhook with those of a real Alertmanager.</summary>
+/// <summary>Sends alarms to a real Alertmanager, and compares the messages of a webhook with its own.</summary>
 public sealed class AlertmanagerTests : IAsyncLifetime
 {
     private const string Program = "prometheus-alertmanager";
@@ -51,15 +51,7 @@ public sealed class AlertmanagerTests : IAsyncLifetime
     [ClientFact(Program)]
     public async Task A_webhook_gets_the_same_members_and_types_as_from_Alertmanager()
     {
-        var file = Path.Combine(_folder, "alertmanager.yml");
-        await File.WriteAllTextAsync(file, $$"""
-            route: { receiver: on-call, group_by: [alertname, cluster], group_wait: 0s, group_interval: 1s }
-            receivers: [{ name: on-call, webhook_configs: [{ url: "{{_web.Urls.First()}}" }] }]
-            """);
-        using var process = new ChildProcess(
-            Program, $"--config.file={file}", $"--storage.path={_folder}/data", $"--web.listen-address={_address}",
-            "--cluster.listen-address=");
-        await process.LineAsync("Listening on");
+        using var process = await StartAsync();
         var since = DateTimeOffset.UtcNow;
         foreach (var kind in (ReportKind[])[ReportKind.New, ReportKind.Over])
         {
@@ -69,6 +61,47 @@ public sealed class AlertmanagerTests : IAsyncLifetime
             var theirs = Parse(await process.WhileRunningAsync(_bodies.Reader.ReadAsync().AsTask()));
             Assert.Equal(Describe(theirs), Describe(ours));
         }
+    }
+
+    [ClientFact(Program)]
+    public async Task Alertmanager_passes_an_alarm_on_with_its_link_until_it_is_over()
+    {
+        using var process = await StartAsync();
+        using var http = new HttpClient();
+        var settings = ReceiverFile.Parse($$"""{"pager": {"type": "Alertmanager", "url": "http://{{_address}}/"} }""");
+        var origin = new AlarmOrigin("shop", "--endpoints 10.0.0.1:2379", "http://10.0.0.1:2379/ui/");
+        var receiver = new AlertmanagerReceiver("pager", settings["pager"], origin, http, TimeProvider.System);
+        var alarm = new Alarm { Name = "sagas.transfer.deposit", Count = 1, Items = [new("a 1", "The bank is down")] };
+
+        // An earlier leader, whose clock was ahead, has begun the alarm.
+        var since = DateTimeOffset.UtcNow.AddHours(1);
+        await receiver.SendAsync([new(ReportKind.New, alarm, since)], default);
+        var firing = (await ReadAsync()).GetProperty("alerts")[0];
+        Assert.Equal("firing", firing.GetProperty("status").GetString());
+        Assert.Equal(alarm.Name, firing.GetProperty("labels").GetProperty("alertname").GetString());
+        Assert.Equal("http://10.0.0.1:2379/ui/#/sagas/transfer/a%201", firing.GetProperty("generatorURL").GetString());
+        var stored = await http.GetFromJsonAsync<JsonElement>($"http://{_address}/api/v2/alerts");
+        Assert.True(stored[0].GetProperty("endsAt").GetDateTimeOffset() > since);
+
+        await receiver.SendAsync([new(ReportKind.Over, alarm with { Count = 0, Items = [] }, since)], default);
+        Assert.Equal("resolved", (await ReadAsync()).GetProperty("status").GetString());
+
+        async Task<JsonElement> ReadAsync() =>
+            Parse(await process.WhileRunningAsync(_bodies.Reader.ReadAsync().AsTask()));
+    }
+
+    private async Task<ChildProcess> StartAsync()
+    {
+        var file = Path.Combine(_folder, "alertmanager.yml");
+        await File.WriteAllTextAsync(file, $$"""
+            route: { receiver: on-call, group_by: [alertname, cluster], group_wait: 0s, group_interval: 1s }
+            receivers: [{ name: on-call, webhook_configs: [{ url: "{{_web.Urls.First()}}" }] }]
+            """);
+        var process = new ChildProcess(
+            Program, $"--config.file={file}", $"--storage.path={_folder}/data", $"--web.listen-address={_address}",
+            "--cluster.listen-address=");
+        await process.LineAsync("Listening on");
+        return process;
     }
 
     private static async Task<JsonElement> SendAsync(AlarmReport report)

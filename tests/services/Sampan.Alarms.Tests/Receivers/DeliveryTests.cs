@@ -54,7 +54,8 @@ public sealed class DeliveryTests : IDisposable
         Assert.Equal("[shop] Alarm backup: No *backup* @all", markdown.GetProperty("title").GetString());
         Assert.Equal(
             "- Alarm backup: No \\*backup\\* @all\n\n"
-            + "Cluster shop. Next: sampan alarms acknowledge backup --endpoints 10.0.0.1:2379\n\n @13800000000",
+            + "Cluster shop. Next: sampan alarms acknowledge backup --endpoints 10.0.0.1:2379 "
+            + "[Open the console](http://10.0.0.1:2379/ui/#/alarms/backup)\n\n @13800000000",
             markdown.GetProperty("text").GetString());
         Assert.Equal("13800000000", json.RootElement.GetProperty("at").GetProperty("atMobiles")[0].GetString());
     }

@@ -28,8 +28,9 @@ public sealed class ReceiverFileTests
     [InlineData("{\"a b\":{}}", "receiver 1 has an invalid name; a name has only letters")]
     [InlineData("{\"log\":{}}", "the receiver 'log' exists already")]
     [InlineData("{\"a\":1}", "receiver 1 must be an object")]
-    [InlineData("{\"a\":{}}", "a.type must be dingtalk, wecom, feishu, slack or webhook")]
-    [InlineData("{\"a\":{\"type\":\"mail\"}}", "a.type must be dingtalk, wecom, feishu, slack or webhook")]
+    [InlineData("{\"a\":{}}", "a.type must be dingtalk, wecom, feishu, slack, alertmanager or webhook")]
+    [InlineData("{\"a\":{\"type\":\"mail\"}}",
+        "a.type must be dingtalk, wecom, feishu, slack, alertmanager or webhook")]
     [InlineData("{\"a\":{\"type\":1}}", "a.type must be a string")]
     [InlineData("{\"a\":{\"typ\":\"x\"}}", "setting 1 of a is unknown; the settings are type, url, token, secret,")]
     [InlineData("{\"a\":{\"type\":\"webhook\"}}", "a.url must be a valid address that begins with http:// or")]

@@ -35,6 +35,23 @@ public sealed class AlarmDeliveryTests
         Assert.Equal([0, 10, 30, 70, 150, 310, 630, 1230, 1830], attempts);
     }
 
+    [Fact]
+    public async Task A_receiver_that_forgets_gets_its_active_alarms_again_also_from_the_next_leader()
+    {
+        _chat.Refusal = null;
+        _chat.RenewalInterval = TimeSpan.FromMinutes(1);
+        Raise("backup");
+        Assert.Equal(["New backup"], await RunAsync(seconds: 50));
+        _active["backup"] = _active["backup"] with { Acknowledgement = new() { By = "ann" } };
+        Assert.Equal(["Reminder backup", "Reminder backup"], await RunAsync(seconds: 120));
+
+        Delivery = NewLeader();
+        Assert.Equal(["Reminder backup"], await RunAsync(seconds: 70));
+
+        _active.Clear();
+        Assert.Equal(["Over backup"], await RunAsync(seconds: 600));
+    }
+
     [Theory]
     [InlineData(0)]
     [InlineData(4)]

@@ -1,11 +1,15 @@
 using OpenQA.Selenium;
 using OpenQA.Selenium.Chrome;
+using Sampan.TestSupport;
 
 namespace Sampan.Clients.Tests.Page;
 
 /// <summary>A headless Chromium with an empty profile, which ends with this object.</summary>
 internal sealed class Browser : IDisposable
 {
+    /// <summary>The script of axe-core, which checks accessibility.</summary>
+    public const string Axe = "artifacts/peers/node_modules/axe-core/axe.min.js";
+
     private const string ProgramPath = "/usr/bin";
 
     private static readonly string[] _arguments =
@@ -50,51 +54,71 @@ internal sealed class Browser : IDisposable
     /// <summary>Returns the visible text of the first element that a selector finds.</summary>
     public string TextOf(string selector) => _driver.FindElement(By.CssSelector(selector)).Text;
 
-    /// <summary>Answers the question that the page asks. Returns the question.</summary>
-    public string Answer(string text)
+    /// <summary>Opens the address that follows the # of the console.</summary>
+    public void Open(string address) => _driver.ExecuteScript("location.hash = arguments[0]", address);
+
+    /// <summary>Waits for a button or a link with this name, focuses it, and presses Enter.</summary>
+    public void Press(string name)
     {
-        var question = _driver.SwitchTo().Alert();
-        var asked = question.Text ?? string.Empty;
-        question.SendKeys(text);
-        question.Accept();
-        return asked;
+        WaitFor(
+            $"the control '{name}'",
+            """
+            const found = [...scope.querySelectorAll('a, button')].find(
+              one => one.checkVisibility() && (one.ariaLabel ?? one.textContent) === given[0]);
+            found?.focus();
+            return found;
+            """,
+            name);
+        Type(Keys.Enter);
     }
 
-    /// <summary>Confirms the question that the page asks.</summary>
-    public void Confirm() => _driver.SwitchTo().Alert().Accept();
-
-    /// <summary>Selects the text of a field, or focuses a button, and types.</summary>
-    public void TypeAt(string selector, string keys)
+    /// <summary>Waits for a field whose label begins with this text, and replaces its value by typing.</summary>
+    public void Fill(string label, string keys)
     {
-        _driver.ExecuteScript("const e = document.querySelector(arguments[0]); e.focus(); e.select?.()", selector);
+        WaitFor(
+            $"the field '{label}'",
+            """
+            const found = [...scope.querySelectorAll('label')].find(
+              one => one.checkVisibility() && one.textContent.startsWith(given[0]))?.control;
+            found?.focus();
+            found?.select?.();
+            return found;
+            """,
+            label);
         Type(keys);
     }
 
-    /// <summary>Waits until the visible text of an element contains this text. The page reports its changes.</summary>
-    public void Expect(string selector, string text)
+    /// <summary>Waits until the visible text of an element contains this text.</summary>
+    public void Expect(string selector, string text) => WaitFor(
+        $"'{text}' in {selector}",
+        "return document.querySelector(given[0])?.innerText.includes(given[1]);",
+        selector,
+        text);
+
+    /// <summary>Waits until the current view shows a text, and then checks it with axe-core.</summary>
+    public void ExpectView(string text)
     {
-        try
-        {
-            _driver.ExecuteAsyncScript(
-                """
-                const [selector, text, done] = arguments;
-                const observer = new MutationObserver(check);
-                function check() {
-                  if (document.querySelector(selector)?.innerText.includes(text)) {
-                    observer.disconnect();
-                    done();
-                  }
-                }
-                observer.observe(document, { subtree: true, childList: true, characterData: true, attributes: true });
-                check();
-                """,
-                selector,
-                text);
-        }
-        catch (WebDriverTimeoutException)
-        {
-            Assert.Fail($"'{text}' does not appear in {selector}. The page is:\n{TextOf("body")}");
-        }
+        Expect("main", text);
+        Check();
+    }
+
+    /// <summary>Confirms the open dialog, after a check with axe-core, and waits for the result.</summary>
+    public void Confirm(string verb, string result)
+    {
+        Expect("dialog[open]", verb);
+        Check();
+        Press(verb);
+        Expect("#done", result);
+    }
+
+    /// <summary>Uses the dark colors and the screen of a telephone from now on.</summary>
+    public void UseDarkTelephone()
+    {
+        var dark = new Dictionary<string, object?> { ["name"] = "prefers-color-scheme", ["value"] = "dark" };
+        _driver.ExecuteCdpCommand("Emulation.setEmulatedMedia", new() { ["features"] = new[] { dark } });
+        _driver.ExecuteCdpCommand(
+            "Emulation.setDeviceMetricsOverride",
+            new() { ["width"] = 375, ["height"] = 740, ["deviceScaleFactor"] = 1, ["mobile"] = true });
     }
 
     /// <inheritdoc/>
@@ -103,5 +127,49 @@ internal sealed class Browser : IDisposable
         _driver.Dispose();
         _service.Dispose();
         Directory.Delete(_profile, recursive: true);
+    }
+
+    private void Check()
+    {
+        if (Read("typeof axe") is "undefined")
+        {
+            _driver.ExecuteScript(File.ReadAllText(Path.Combine(RepositoryRoot.Path, Axe)));
+        }
+
+        var violations = _driver.ExecuteAsyncScript("""
+            axe.run().then(({ violations }) => arguments[0](
+              violations.map(one => `${one.id}: ${one.nodes[0].html}`).join('\n')), error => arguments[0](`${error}`));
+            """);
+        Assert.Equal(string.Empty, violations);
+        Assert.Equal(true, Read("document.documentElement.scrollWidth <= document.documentElement.clientWidth"));
+        Assert.Equal(0L, Read("document.querySelectorAll('main img, dialog img').length"));
+    }
+
+    // The page reports its changes. While a dialog is open, the condition looks for controls only there.
+    private void WaitFor(string what, string condition, params object[] given)
+    {
+        try
+        {
+            _driver.ExecuteAsyncScript(
+                $$"""
+                const given = [...arguments], done = given.pop();
+                const holds = scope => { {{condition}} };
+                const observer = new MutationObserver(check);
+                function check() {
+                  const isCurrent = document.getElementById('view').dataset.address === location.hash;
+                  if (isCurrent && holds(document.querySelector('dialog[open]') ?? document)) {
+                    observer.disconnect();
+                    done();
+                  }
+                }
+                observer.observe(document, { subtree: true, childList: true, characterData: true, attributes: true });
+                check();
+                """,
+                given);
+        }
+        catch (WebDriverTimeoutException)
+        {
+            Assert.Fail($"The page lacks {what}. It is:\n{TextOf("body")}");
+        }
     }
 }

@@ -2,7 +2,7 @@ using Sampan.Plan;
 using Sampan.Records;
 using Sampan.Running;
 
-namespace Sampan.Cli.Sagas;
+namespace Sampan.Operations.Sagas;
 
 /// <summary>
 /// A saga as the cluster has it. Without a record and a result, another version or client has written it.
@@ -71,4 +71,44 @@ internal sealed record StoredSaga
     /// <summary>Whether all steps before the current one can be undone.</summary>
     public bool CanRefuse => Open is { } open
         && SagaPlan.Refuse(open.Steps, new SagaPosition(open.State, open.Position)) is not null;
+
+    /// <summary>Whether the current step returns a result, which an operator who resolves it must give.</summary>
+    public bool NeedsResult => Open is { State: SagaState.Running } open && open.Steps[open.Position].Result;
+
+    /// <summary>Reads the key of an open saga, without its owner and its request.</summary>
+    public static StoredSaga OfOpen(SagaKeys keys, EtcdKeyValue key) => new()
+    {
+        Name = keys.Name,
+        Id = key.Key[keys.Open.Length..],
+        Open = SagaJson.ParseOpen(key),
+        Revision = key.ModRevision,
+    };
+
+    /// <summary>Reads the key of a result.</summary>
+    public static StoredSaga OfEnded(SagaKeys keys, EtcdKeyValue key) => new()
+    {
+        Name = keys.Name,
+        Id = key.Key[keys.Ended.Length..],
+        Ended = SagaJson.ParseEnded(key),
+        Revision = key.ModRevision,
+    };
+
+    /// <summary>Returns whether it has a <see cref="State"/>, or is <c>open</c> or <c>failing</c>.</summary>
+    public bool IsIn(string state) => state switch
+    {
+        "open" => Open is not null,
+        "failing" => Open?.Error is not null,
+        _ => string.Equals(State, state, StringComparison.Ordinal),
+    };
+
+    /// <summary>Describes what is known about a step of an open saga.</summary>
+    public static string StateOf(SagaRecord record, int step) => (record.State, step.CompareTo(record.Position)) switch
+    {
+        (SagaState.Running, < 0) => record.Undone ? "no effect" : "done",
+        (SagaState.Running, 0) => record.WaitingFor is null ? "may have run" : "waits for its signal",
+        (SagaState.Running, _) => "not called",
+        (_, < 0) => "done, to be undone",
+        (_, 0) => "undo may have run",
+        _ => "no effect",
+    };
 }

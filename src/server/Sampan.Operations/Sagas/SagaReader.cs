@@ -1,10 +1,8 @@
 using Grpc.Core;
-using Sampan.Connections;
-using Sampan.Protocol.Etcd;
 using Sampan.Records;
 using Sampan.Running;
 
-namespace Sampan.Cli.Sagas;
+namespace Sampan.Operations.Sagas;
 
 /// <summary>Reads sagas for operators.</summary>
 internal sealed class SagaReader(EtcdConnection connection)
@@ -14,34 +12,8 @@ internal sealed class SagaReader(EtcdConnection connection)
 
     /// <summary>Returns the names that have sagas or instances.</summary>
     /// <exception cref="EtcdException">The cluster refused the request or did not answer.</exception>
-    public async Task<IReadOnlyList<string>> ReadNamesAsync(CancellationToken cancellation)
-    {
-        // One key of each name is read, however many it has.
-        var prefix = SagaKeys.SagasOf(connection.Root);
-        var all = EtcdRange.Prefix(prefix);
-        var request = new RangeRequest { Key = all.Begin, RangeEnd = all.End, Limit = 1, KeysOnly = true };
-        var names = new List<string>();
-        while (true)
-        {
-            var response = await connection.CallAsync(EtcdMethods.Range, request, connection.Limits, cancellation);
-            if (response.Kvs.Count == 0)
-            {
-                return names;
-            }
-
-            // A key without a slash belongs to no saga. It can be the beginning of other names, so only it is skipped.
-            var key = new EtcdKeyValue(response.Kvs[0]).Key;
-            var parts = key[prefix.Length..].Split('/');
-            if (parts is [var name, _, ..] && SagaKeys.IsName(name))
-            {
-                names.Add(name);
-            }
-
-            request.Key = parts.Length == 1
-                ? EtcdRange.Key($"{key}\0").Begin
-                : EtcdRange.Prefix($"{prefix}{parts[0]}/").End;
-        }
-    }
+    public async Task<IReadOnlyList<string>> ReadNamesAsync(CancellationToken cancellation) =>
+        await connection.ListNamesAsync(SagaKeys.SagasOf(connection.Root), SagaKeys.IsName, cancellation);
 
     /// <summary>
     /// Returns the open sagas with a name, those that need a person first, and then the last ones that have ended.
@@ -57,7 +29,8 @@ internal sealed class SagaReader(EtcdConnection connection)
             EtcdRange.Prefix(keys.Ended), createRevision: 0, RecentMax, cancellation);
         var instances = await ReadInstancesAsync(keys, cancellation);
         var requests = await connection.ReadAsync(EtcdRange.Prefix(keys.Requests), cancellation);
-        var ended = results.All.Values.Select(key => EndedOf(keys, key)).OrderByDescending(saga => saga.At).ToList();
+        var ended = results.All.Values.Select(key => StoredSaga.OfEnded(keys, key))
+            .OrderByDescending(saga => saga.At).ToList();
         var known = ended.Where(saga => saga.Ended is not null).Select(saga => saga.Id)
             .ToHashSet(StringComparer.Ordinal);
         return
@@ -108,13 +81,8 @@ internal sealed class SagaReader(EtcdConnection connection)
         var ended = await connection.ReadAsync(EtcdRange.Prefix(keys.Ended + prefix), cancellation);
         return
         [
-            .. ended.All.Values.Select(key => EndedOf(keys, key))
-                .Concat(open.All.Values.Select(key => new StoredSaga
-                {
-                    Name = saga.Name,
-                    Id = key.Key[keys.Open.Length..],
-                    Open = SagaJson.ParseOpen(key),
-                }))
+            .. ended.All.Values.Select(key => StoredSaga.OfEnded(keys, key))
+                .Concat(open.All.Values.Select(key => StoredSaga.OfOpen(keys, key)))
                 .Where(other => string.Equals(other.Open?.Id ?? other.Ended?.Id, saga.Id, StringComparison.Ordinal))
                 .DistinctBy(other => other.Id, StringComparer.Ordinal),
         ];
@@ -133,23 +101,15 @@ internal sealed class SagaReader(EtcdConnection connection)
     private static StoredSaga OpenOf(
         SagaKeys keys, EtcdKeyValue key, IReadOnlyDictionary<string, string> instances, EtcdKeys requests)
     {
-        var id = key.Key[keys.Open.Length..];
-        var record = SagaJson.ParseOpen(key);
-        var request = requests.Find($"{keys.Requests}{id}");
-        return new StoredSaga
+        var saga = StoredSaga.OfOpen(keys, key);
+        var request = requests.Find($"{keys.Requests}{saga.Id}");
+        return saga with
         {
-            Name = keys.Name,
-            Id = id,
-            Open = record,
-            Revision = key.ModRevision,
-            Owner = instances.GetValueOrDefault(record?.Owner ?? string.Empty),
+            Owner = instances.GetValueOrDefault(saga.Open?.Owner ?? string.Empty),
             Request = request is null ? null : SagaJson.ParseRequest(request),
             RequestRevision = request?.ModRevision ?? 0,
         };
     }
-
-    private static StoredSaga EndedOf(SagaKeys keys, EtcdKeyValue key) =>
-        new() { Name = keys.Name, Id = key.Key[keys.Ended.Length..], Ended = SagaJson.ParseEnded(key) };
 
     private async Task<IReadOnlyList<string>> ReadAllowedNamesAsync(string id, CancellationToken cancellation)
     {
@@ -176,6 +136,6 @@ internal sealed class SagaReader(EtcdConnection connection)
         }
 
         var ended = await connection.ReadAsync(EtcdRange.Key($"{keys.Ended}{id}"), cancellation);
-        return ended.All.Values.Select(key => EndedOf(keys, key)).SingleOrDefault();
+        return ended.All.Values.Select(key => StoredSaga.OfEnded(keys, key)).SingleOrDefault();
     }
 }

@@ -1,0 +1,66 @@
+using System.Globalization;
+using System.Text.Json.Nodes;
+
+namespace Sampan.Operations.Views;
+
+/// <summary>The fields of a form or an address. An empty field counts as missing.</summary>
+internal abstract class ViewFields(IReadOnlyDictionary<string, string> fields)
+{
+    /// <summary>The rows of one page.</summary>
+    public const int RowsMax = 50;
+
+    /// <summary>Returns the fields of a request that needs no connection.</summary>
+    public static ViewFields Of(IReadOnlyDictionary<string, string> fields) => new Plain(fields);
+
+    /// <summary>Creates a JSON array.</summary>
+    public static JsonArray ListOf(IEnumerable<JsonNode?> items) => new([.. items]);
+
+    /// <summary>Creates a JSON array of texts.</summary>
+    public static JsonArray ListOf(IEnumerable<string> texts) => ListOf(texts.Select(text => (JsonNode?)text));
+
+    /// <summary>Returns a field exactly as it was sent, or null.</summary>
+    public string? Find(string name) => fields.GetValueOrDefault(name) is { Length: > 0 } text ? text : null;
+
+    /// <summary>Returns a field that a person has typed, without white space around it; null if it is blank.</summary>
+    public string? FindTyped(string name) => Find(name)?.Trim() is { Length: > 0 } text ? text : null;
+
+    /// <summary>Returns a field exactly as it was sent.</summary>
+    public string Require(string name) => Find(name) ?? throw new ViewException($"The field {name} is empty.");
+
+    /// <summary>Returns a field with a whole number, or null.</summary>
+    public long? FindNumber(string name, long min = 0, long max = long.MaxValue)
+    {
+        if (FindTyped(name) is not { } text)
+        {
+            return null;
+        }
+
+        return long.TryParse(text, CultureInfo.InvariantCulture, out var number) && number >= min && number <= max
+            ? number
+            : throw new ViewException(
+                $"The field {name} is '{PlainText.Name(text)}'; it must be a whole number from {min} to {max}.");
+    }
+
+    /// <summary>Returns the page that begins at the field <c>skip</c>, of the items that contain <c>q</c>.</summary>
+    public (List<T> Items, int Total) SelectPage<T>(IEnumerable<T> items, Func<T, string> textOf)
+    {
+        var wanted = FindTyped("q") ?? string.Empty;
+        var found = items.Where(item => textOf(item).Contains(wanted, StringComparison.OrdinalIgnoreCase)).ToList();
+        return ([.. found.Skip(Skip).Take(RowsMax)], found.Count);
+    }
+
+    /// <summary>Describes the page of <see cref="SelectPage"/>.</summary>
+    public JsonObject PageOf<T>(IEnumerable<T> items, Func<T, string> textOf, Func<T, JsonNode> describe)
+    {
+        var (page, total) = SelectPage(items, textOf);
+        return PageOf(page.Select(describe), total);
+    }
+
+    /// <summary>Describes a page whose rows the caller has selected.</summary>
+    public JsonObject PageOf(IEnumerable<JsonNode> rows, int total) =>
+        new() { ["rows"] = ListOf(rows), ["total"] = total, ["skip"] = Skip, ["size"] = RowsMax };
+
+    private int Skip => (int)(FindNumber("skip", max: int.MaxValue) ?? 0);
+
+    private sealed class Plain(IReadOnlyDictionary<string, string> fields) : ViewFields(fields);
+}

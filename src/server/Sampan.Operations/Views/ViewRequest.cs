@@ -1,0 +1,16 @@
+namespace Sampan.Operations.Views;
+
+/// <summary>A request of the console, with a connection that has the rights of its user.</summary>
+internal sealed class ViewRequest(
+    IReadOnlyDictionary<string, string> fields, ClusterAccess cluster, CancellationToken cancellation)
+    : ViewFields(fields)
+{
+    /// <summary>The connection, the user and the clock.</summary>
+    public ClusterAccess Cluster => cluster;
+
+    /// <summary>The connection.</summary>
+    public EtcdConnection Connection => cluster.Connection;
+
+    /// <summary>Ends the request.</summary>
+    public CancellationToken Cancellation => cancellation;
+}

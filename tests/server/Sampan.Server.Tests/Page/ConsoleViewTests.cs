@@ -1,0 +1,234 @@
+using System.Net;
+using System.Net.Http.Json;
+using System.Text;
+using System.Text.Json.Nodes;
+using Google.Protobuf;
+using Sampan.Protocol.Etcd;
+using Sampan.TestClusters;
+
+namespace Sampan.Server.Tests.Page;
+
+/// <summary>Purpose: what the member answers to the console, without a browser.</summary>
+[Trait("Level", "Slow")]
+public sealed class ConsoleViewTests : IAsyncLifetime, IAsyncDisposable
+{
+    private const string OpenSaga = """{"uuid":"u","steps":[{"name":"pay","undo":true},{"name":"ship"}],"input":1""";
+
+    private readonly string _folder = Directory.CreateTempSubdirectory("sampan-console-").FullName;
+    private readonly TestStore _store;
+
+    public ConsoleViewTests() => _store = new TestStore(TestStore.OptionsOf(1, _folder, ("enable-ui", "true"))[0]);
+
+    public Task InitializeAsync() => _store.StartAsync();
+
+    Task IAsyncLifetime.DisposeAsync() => DisposeAsync().AsTask();
+
+    public async ValueTask DisposeAsync()
+    {
+        await _store.DisposeAsync();
+        Directory.Delete(_folder, recursive: true);
+    }
+
+    [Fact]
+    public async Task A_view_has_the_rights_of_its_user_and_a_change_is_logged_with_that_user()
+    {
+        await _store.PutAsync("/sampan/alarms/disk/1", "full");
+        await _store.PutAsync("/sampan/sagas/order/open/1", OpenSaga + "}");
+        foreach (var name in (string[])["root", "ann"])
+        {
+            await PostAsync("auth/user/add", new { name, password = "right" });
+            await PostAsync("auth/role/add", new { name });
+            await PostAsync("auth/user/grant", new { user = name, role = name });
+        }
+
+        foreach (var (part, permType) in ((string, string)[])[("sagas", "READ"), ("alarms", "READWRITE")])
+        {
+            var perm = new { permType, key = Bytes($"/sampan/{part}/"), range_end = Bytes($"/sampan/{part}0") };
+            await PostAsync("auth/role/grant", new { name = "ann", perm });
+        }
+
+        await PostAsync("auth/enable", new { });
+        await RefuseAsync("user name is empty", "alarms/list");
+        var login = await PostAsync("auth/authenticate", new { name = "ann", password = "right" });
+        _store.Http.DefaultRequestHeaders.TryAddWithoutValidation("Authorization", $"{login["token"]}");
+
+        Assert.Single((await AskAsync("sagas/list"))["rows"]!.AsArray());
+        await RefuseAsync("permission denied", "sagas/repair", "action=undo", "name=order", "id=1", "seen=u/pay");
+        await RefuseAsync("permission denied", "config/list");
+        await RefuseAsync("permission denied", "sagas/list", "root=/other");
+        await RefuseAsync("role root", "regions/list");
+        await AskAsync("alarms/end", "name=disk");
+        Assert.Equal(0, (int)(await AskAsync("alarms/list"))["total"]!);
+        Assert.Matches("user ann at 127.0.0.1:[0-9]+ .*alarms/end name=disk", string.Concat(_store.Lines.All));
+
+        _store.Http.DefaultRequestHeaders.Add("Origin", "http://other.example");
+        using var foreign = await SendAsync("alarms/end", ["name=disk"]);
+        Assert.Equal(HttpStatusCode.Forbidden, foreign.StatusCode);
+    }
+
+    [Fact]
+    public async Task An_outdated_edit_shows_the_other_change_and_keeps_it()
+    {
+        await PublishAsync(0, """{"a":1,"b":1}""");
+        var seen = (await PreviewAsync(1, """{"a":2,"b":1}"""))["seen"];
+        await PublishAsync(1, """{"a":1,"b":2}""");
+
+        string[] outdated = ["document=shop", "base=1", """text={"a":2,"b":1}""", $"seen={seen}"];
+        foreach (var change in (string[])["publish", "rollback", "promote"])
+        {
+            await RefuseAsync("in the meantime", $"config/{change}", outdated);
+        }
+
+        var preview = await PreviewAsync(1, """{"a":2,"b":1}""");
+        Assert.Equal("""[{"name":"b","before":"1","after":"2"}]""", preview["others"]!["rows"]!.ToJsonString());
+        Assert.Equal("""[{"name":"a","before":"1","after":"2"}]""", preview["changes"]!["rows"]!.ToJsonString());
+        await PublishAsync(1, """{"a":2,"b":1}""");
+        var text = $"{(await AskAsync("config/text", "document=shop"))["text"]}";
+        Assert.Equal("""{"a":2,"b":2}""", JsonNode.Parse(text)!.ToJsonString());
+    }
+
+    [Fact]
+    public async Task A_secret_is_never_shown_and_survives_an_edit()
+    {
+        await _store.PutAsync("/sampan/config/shop/current", """{"release":1,"last":1}""");
+        await _store.PutAsync("/sampan/config/shop/releases/1", """{"values":{"Key":"jwe:{cipher}","a":"1"}}""");
+
+        await PublishAsync(1, """{"Key":"(secret)","a":2}""");
+        await PublishAsync(2, """{"a":3}""");
+
+        var stored = await _store.GetAsync("/sampan/config/shop/releases/3");
+        Assert.Contains("jwe:{cipher}", stored, StringComparison.Ordinal);
+        foreach (var view in (string[])["text", "values", "release"])
+        {
+            var answer = await AskAsync($"config/{view}", "document=shop", "release=1");
+            Assert.Contains("(secret)", answer.ToJsonString(), StringComparison.Ordinal);
+            Assert.DoesNotContain("cipher", answer.ToJsonString(), StringComparison.Ordinal);
+        }
+
+        await RefuseAsync("is a secret", "config/preview", "document=shop", "base=3", """text={"Key":"plain"}""");
+        await RefuseAsync("renamed", "config/preview", "document=shop", "base=3", """text={"New":"(secret)"}""");
+    }
+
+    [Fact]
+    public async Task The_pages_of_a_search_have_each_saga_once()
+    {
+        // A revision has several sagas, and the ranges have more than one read returns.
+        var all = Enumerable.Range(0, 1_500).ToArray();
+        foreach (var ids in all.Chunk(70))
+        {
+            await _store.CallAsync<TxnRequest, TxnResponse>(new() { Success = { ids.Select(PutOf) } });
+        }
+
+        Assert.Equal(all, await FindAsync());
+        Assert.Equal(all.Where(id => id % 3 != 0), await FindAsync("state=undone"));
+        Assert.Equal(all.Where(id => id % 300 == 0), await FindAsync("state=failing"));
+        Assert.Equal([140, 1400, 1402, 1404, 1406, 1408], await FindAsync("name=a0", "id=140"));
+
+        static RequestOp PutOf(int id)
+        {
+            var (kind, value) = id % 3 == 0
+                ? ("open", OpenSaga + (id % 300 == 0 ? ""","error":"down"}""" : "}"))
+                : ("ended", """{"uuid":"u","state":"Undone","input":"0"}""");
+            var key = ByteString.CopyFromUtf8($"/sampan/sagas/a{id % 2}/{kind}/{id}");
+            return new() { RequestPut = new() { Key = key, Value = ByteString.CopyFromUtf8(value) } };
+        }
+
+        async Task<List<int>> FindAsync(params string[] conditions)
+        {
+            var found = new List<int>();
+            for (var next = "0"; next is not null;)
+            {
+                var page = await AskAsync("sagas/list", [.. conditions, $"before={next}"]);
+                found.AddRange(page["rows"]!.AsArray().Select(row => int.Parse($"{row!["id"]}", provider: null)));
+                next = (string?)page["next"];
+            }
+
+            return [.. found.Order()];
+        }
+    }
+
+    [Fact]
+    public async Task A_request_for_a_saga_applies_only_to_the_call_that_the_user_has_seen()
+    {
+        await _store.PutAsync("/sampan/sagas/order/open/1", OpenSaga + "}");
+        var shown = await AskAsync("sagas/show", "name=order", "id=1");
+        await _store.PutAsync("/sampan/sagas/order/open/1", OpenSaga + ""","position":1}""");
+
+        var seen = $"seen={shown["seen"]}";
+        await RefuseAsync("has continued", "sagas/repair", "action=resolve", "reason=a", "name=order", "id=1", seen);
+
+        // A record of release 0.3 has no past calls.
+        shown = await AskAsync("sagas/show", "name=order", "id=1");
+        Assert.Equal("""["retry","refuse","resolve"]""", shown["actions"]!.ToJsonString());
+        Assert.Equal(["done", "may have run"], shown["timeline"]!.AsArray().Select(entry => $"{entry!["text"]}"));
+    }
+
+    [Fact]
+    public async Task Wrong_keys_and_values_hide_no_other_record()
+    {
+        const string Wrong = """{"toString":1}""";
+        var value = Bytes($$"""{"state":{{Wrong}},"at":{{Wrong}},"release":{{Wrong}},"by":{{Wrong}}}""");
+        string[] parts = ["alarms", "acknowledged", "services", "disabled", "config", "sagas", "locks", "quotas"];
+        string[] names =
+            ["\u00fc/1", "\u0001/1", "disk", "/1", "a b/current", "a/current", "a/open/\u00fc", "a/ended/1"];
+        foreach (var key in parts.SelectMany(part => names.Select(name => $"/sampan/{part}/{name}")))
+        {
+            await PostAsync("kv/put", new { key = Encoding.Latin1.GetBytes(key), value });
+        }
+
+        foreach (var (view, key, record) in ((string, string, string)[])
+        [
+            ("alarms/list", "alarms/right/1", "text"),
+            ("services/list", "services/right/10.0.0.7:80", """{"uris":{"http":"http://10.0.0.7:80"}}"""),
+            ("config/list", "config/right/current", """{"release":7}"""),
+            ("sagas/list", "sagas/right/open/1", OpenSaga + "}"),
+            ("sagas/count", "sagas/right/open/2", OpenSaga + "}"),
+            ("locks/list", "locks/right/1", string.Empty),
+            ("quotas/list", "quotas/right/counts", "{}"),
+        ])
+        {
+            await _store.PutAsync($"/sampan/{key}", record);
+            Assert.Contains("\"right\"", (await AskAsync(view)).ToJsonString(), StringComparison.Ordinal);
+        }
+
+        Assert.NotEmpty((await AskAsync("config/list"))["skipped"]!.AsArray());
+    }
+
+    private static byte[] Bytes(string text) => Encoding.UTF8.GetBytes(text);
+
+    private Task<JsonNode> PreviewAsync(int from, string text) =>
+        AskAsync("config/preview", "document=shop", $"base={from}", $"text={text}");
+
+    private async Task PublishAsync(int from, string text)
+    {
+        var seen = (await PreviewAsync(from, text))["seen"];
+        await AskAsync("config/publish", "document=shop", $"base={from}", $"text={text}", $"seen={seen}");
+    }
+
+    private Task<HttpResponseMessage> SendAsync(string view, string[] pairs)
+    {
+        var fields = pairs.Select(one => one.Split('=', 2)).Select(one => new { name = one[0], value = one[1] });
+        return _store.Http.PostAsJsonAsync("/v3/page/ask", new { view, fields });
+    }
+
+    private async Task<JsonNode> AskAsync(string view, params string[] fields) =>
+        JsonNode.Parse($"{(await ReadAsync(SendAsync(view, fields)))["json"]}")!;
+
+    private async Task RefuseAsync(string reason, string view, params string[] fields)
+    {
+        using var response = await SendAsync(view, fields);
+        Assert.False(response.IsSuccessStatusCode);
+        Assert.Contains(reason, await response.Content.ReadAsStringAsync(), StringComparison.Ordinal);
+    }
+
+    private Task<JsonNode> PostAsync<T>(string method, T request) =>
+        ReadAsync(_store.Http.PostAsJsonAsync($"/v3/{method}", request));
+
+    private static async Task<JsonNode> ReadAsync(Task<HttpResponseMessage> sending)
+    {
+        using var response = await sending;
+        var text = await response.Content.ReadAsStringAsync();
+        Assert.True(response.IsSuccessStatusCode, text);
+        return JsonNode.Parse(text)!;
+    }
+}
