@@ -64,6 +64,20 @@ internal readonly record struct BatchMessage(
         return this with { HeaderCount = count, HeaderBytes = kept.WrittenMemory };
     }
 
+    /// <summary>Returns the message with more headers, whose values are text.</summary>
+    public BatchMessage With(IReadOnlyCollection<KeyValuePair<string, string>> headers)
+    {
+        var all = new ArrayBufferWriter<byte>();
+        all.Write(HeaderBytes.Span);
+        foreach (var (name, text) in headers)
+        {
+            RecordFields.Write(all, Encoding.UTF8.GetBytes(name).AsMemory());
+            RecordFields.Write(all, Encoding.UTF8.GetBytes(text).AsMemory());
+        }
+
+        return this with { HeaderCount = HeaderCount + headers.Count, HeaderBytes = all.WrittenMemory };
+    }
+
     /// <summary>Returns the message with one more header.</summary>
     public BatchMessage With(string name, ReadOnlyMemory<byte> value)
     {

@@ -77,8 +77,10 @@ internal sealed class RestoredQueueRegion(
             file => isDue ? file.CopyTo(id, ChangeTargets(copies[file], folder), copies[file].Upload) : copies[file]);
         restored.ForEach(file => folder.TrySync(file.Name));
 
-        // A source that the backup lacks can begin with offsets that this partition would take for duplicates.
-        var sources = former.Sources.Where(source => saved.Partitions.ContainsKey(source.Key))
+        // A source that the backup lacks can begin with offsets that this partition would take for duplicates. The
+        // waiting messages of writes are among the saved keys.
+        var sources = former.Sources
+            .Where(source => source.Key == PartitionId.OfWrites || saved.Partitions.ContainsKey(source.Key))
             .Select(source => KeyValuePair.Create(NewIdOf(source.Key), source.Value));
         return former.CopyTo(id, restored, sources);
     }

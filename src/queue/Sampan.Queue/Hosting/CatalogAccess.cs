@@ -128,6 +128,11 @@ internal sealed class CatalogAccess
             },
             cancellation);
 
+    /// <summary>Lists the topics that their first use must not create, because a request for them has failed.</summary>
+    public async Task<List<string>> ReadRefusedTopicsAsync(CancellationToken cancellation) =>
+        await ReadAsync(state => state.RefusedTopics?.ToList() ?? [], ReadConsistency.Local, cancellation)
+            .ConfigureAwait(false);
+
     /// <summary>Returns <see cref="View"/> after a linearizable read.</summary>
     public async ValueTask<CatalogView> ReadViewAsync(CancellationToken cancellation)
     {

@@ -9,6 +9,7 @@ using Sampan.Queue.Catalog;
 using Sampan.Queue.Catalog.Commands;
 using Sampan.Queue.Consumers;
 using Sampan.Queue.Machine;
+using Sampan.Queue.Outbox;
 using Sampan.Regions;
 using Sampan.Sessions;
 
@@ -69,6 +70,8 @@ internal sealed class QueueStore : IPlacedQueue
         Skips = new OffsetSkip(this, host);
         Deletion = new TopicDeletion(this, host);
         Placement = new QueuePlacement(host, regions, this);
+        Outbox = new OutboxTopics(this);
+        regions.Topics = Outbox;
     }
 
     /// <summary>The settings.</summary>
@@ -118,6 +121,9 @@ internal sealed class QueueStore : IPlacedQueue
 
     /// <summary>Deletes topics.</summary>
     public TopicDeletion Deletion { get; }
+
+    /// <summary>Checks the messages of writes.</summary>
+    public OutboxTopics Outbox { get; }
 
     /// <summary>The readers that wait.</summary>
     public BatchWaits Waits { get; } = new();

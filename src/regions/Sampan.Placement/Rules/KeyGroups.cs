@@ -5,7 +5,7 @@ namespace Sampan.Placement.Rules;
 
 /// <summary>
 /// The keys that <see cref="PlacementRule.KeepTogether"/> keeps in one region: those with the same first parts, each of
-/// which ends with <c>/</c>. A key with fewer parts is a group of its own.
+/// which ends with <c>/</c>. A key with fewer parts is a group of its own. The waiting messages of writes are one group.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public static class KeyGroups
@@ -13,6 +13,11 @@ public static class KeyGroups
     /// <summary>Returns the first possible key of the group of a key. Regions and chunks may begin there.</summary>
     public static ReadOnlySpan<byte> StartOf(ReadOnlySpan<byte> key, int parts)
     {
+        if (OutboxKeys.Contains(key))
+        {
+            return key[..OutboxKeys.Prefix.Length];
+        }
+
         var length = 0;
         for (var part = 0; part < parts; part++)
         {
@@ -38,7 +43,7 @@ public static class KeyGroups
     {
         var start = StartOf(key, parts);
         var isWhole = start.Length == key.Length && (parts == 0 || key.Count((byte)'/') < parts);
-        var group = isWhole ? KeyRange.Of(key) : KeyRange.Prefix(start.ToArray());
+        var group = isWhole && !OutboxKeys.Contains(key) ? KeyRange.Of(key) : KeyRange.Prefix(start.ToArray());
         return group.IsUnbounded ? null : group.End.ToArray();
     }
 

@@ -6,6 +6,7 @@ using Sampan.Grpc;
 using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Queue.Hosting;
+using Sampan.Queue.Kafka;
 using Sampan.Regions;
 using Sampan.Server.Queue;
 using Sampan.Server.Stores;
@@ -17,7 +18,7 @@ namespace Sampan.Server.KeyValues;
 /// The service <c>Groups</c> for the groups beside etcd's, which <c>SampanClient</c> and <c>sampan group</c> use.
 /// </summary>
 internal sealed class GroupService(
-    GroupRequests requests, KeyRights rights, UserSessions sessions, EtcdPart etcd, CatalogAccess catalog)
+    GroupRequests requests, KeyRights rights, UserSessions sessions, EtcdPart etcd, QueueStore queue)
 {
     private const int UnflushedBytesMax = 64 * 1024;
 
@@ -117,15 +118,21 @@ internal sealed class GroupService(
         var user = rights.Check(call, group, request.Command.Memory, isCommand: true);
         var cipher = await sessions.FindCipherAsync(user, call.Cancellation).ConfigureAwait(false);
         request.Command = cipher?.Decrypt(request.Group, request.Command) ?? request.Command;
-        Audit(call, user, group, request.Command.Memory);
+        Receive(call, user, group, request.Command.Memory);
         var response = await requests.ProposeAsync(request, call.Cancellation).ConfigureAwait(false);
         response.Result = cipher?.Encrypt(request.Group, response.Result) ?? response.Result;
         return response;
     }
 
-    private void Audit(GrpcCall call, AuthUser? user, GroupId group, ReadOnlyMemory<byte> command)
+    private void Receive(GrpcCall call, AuthUser? user, GroupId group, ReadOnlyMemory<byte> command)
     {
-        if (AuditedCommand.Of(group, command, catalog) is { } audited
+        if (KeyValuePart.Has(group))
+        {
+            // The command waits for its topics when it is proposed, so the other commands of a batch do not.
+            queue.Outbox.BeginFirstUse(command, user is null ? KafkaRights.All : KafkaUsers.RightsOf(user));
+        }
+
+        if (AuditedCommand.Of(group, command, queue.Catalog) is { } audited
             && rights.ObjectionTo(user, group, command, isCommand: true) is null)
         {
             rights.Audit(call, audited.Kind, audited.Subject, audited.IsFrequent);
@@ -162,7 +169,7 @@ internal sealed class GroupService(
             foreach (var item in commands)
             {
                 item.Request = cipher?.Decrypt(item.Group, item.Request) ?? item.Request;
-                Audit(call, user, new GroupId(item.Group), item.Request.Memory);
+                Receive(call, user, new GroupId(item.Group), item.Request.Memory);
             }
 
             await requests.BatchAsync(

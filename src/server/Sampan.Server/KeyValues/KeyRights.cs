@@ -4,7 +4,10 @@ using Sampan.Etcd.Users;
 using Sampan.Grpc;
 using Sampan.Model;
 using Sampan.Placement;
+using Sampan.Placement.Rules;
+using Sampan.Queue.Outbox;
 using Sampan.Regions;
+using Sampan.Server.Queue;
 
 namespace Sampan.Server.KeyValues;
 
@@ -29,7 +32,8 @@ internal sealed class KeyRights(GrpcUsers users, TimeProvider time)
     public string? ObjectionTo(AuthUser? user, GroupId group, ReadOnlyMemory<byte> request, bool isCommand) =>
         user is null ? null
         : !KeyValuePart.Has(group) ? NeedsRoot
-        : RequestedKeys.Of(group, request, isCommand, RevisionMax) is { } keys ? ObjectionTo(user, keys)
+        : RequestedKeys.Of(group, request, isCommand, RevisionMax) is { } keys
+            ? ObjectionTo(user, keys) ?? ObjectionToTopics(user, request)
         : RequestedKeys.Of(group, request, isCommand) is null ? NeedsRoot
         : $"{NeedsRoot}, because the write has a revision above {RevisionMax}";
 
@@ -87,11 +91,27 @@ internal sealed class KeyRights(GrpcUsers users, TimeProvider time)
         }
     }
 
-    private static string? ObjectionTo(AuthUser user, IEnumerable<RequestedKeys> keys) => keys
-        .Where(wanted => !(wanted.IsWrite ? user.Writes : user.Reads).Covers(InEtcd(wanted.Keys)))
-        .Select(wanted => $"permission denied: the user may not {(wanted.IsWrite ? "write" : "read")} "
-            + Explain(wanted.Keys))
-        .FirstOrDefault();
+    private static string? ObjectionTo(AuthUser user, IEnumerable<RequestedKeys> keys) =>
+        keys.Select(wanted => ObjectionTo(user, wanted)).FirstOrDefault(objection => objection is not null);
+
+    private static string? ObjectionTo(AuthUser user, in RequestedKeys wanted)
+    {
+        // Such a key could be a message for any topic.
+        if (wanted.IsWrite && OutboxKeys.Contains(wanted.Keys.Start.Span))
+        {
+            return $"{NeedsRoot}, because the keys below {OutboxKeys.Prefix} are the messages of writes";
+        }
+
+        return (wanted.IsWrite ? user.Writes : user.Reads).Covers(InEtcd(wanted.Keys))
+            ? null
+            : $"permission denied: the user may not {(wanted.IsWrite ? "write" : "read")} {Explain(wanted.Keys)}";
+    }
+
+    private static string? ObjectionToTopics(AuthUser user, ReadOnlyMemory<byte> request) =>
+        OutboxTopics.FindDenied(request, KafkaUsers.RightsOf(user)) is { } topic
+            ? $"permission denied: the user may not send to the topic \"{topic}\"; its role needs the permission to "
+                + $"write /sampan/messages/{topic}"
+            : null;
 
     private static string Explain(in KeyRange keys)
     {

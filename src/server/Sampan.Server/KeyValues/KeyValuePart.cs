@@ -75,7 +75,7 @@ internal sealed class KeyValuePart(MemberCore member, EtcdPart etcd, QueuePart m
         var keys = SampanKeyValueExtensions.KeyValues(host, etcd.Options.RequestTimeout);
         return
         [
-            new GroupService(requests, rights, new UserSessions(users, host), etcd, queue.Catalog).Build(),
+            new GroupService(requests, rights, new UserSessions(users, host), etcd, queue).Build(),
             new KvService(new KeyValueRequests(keys), rights).Build(),
         ];
     }

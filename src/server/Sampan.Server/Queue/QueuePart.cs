@@ -9,6 +9,7 @@ using Sampan.Queue.Catalog;
 using Sampan.Queue.Delays;
 using Sampan.Queue.Hosting;
 using Sampan.Queue.Machine;
+using Sampan.Queue.Outbox;
 using Sampan.Regions.Backups;
 using Sampan.Server.Alarms;
 using Sampan.Server.Endpoints;
@@ -33,6 +34,7 @@ internal sealed class QueuePart : ServerPart, IDisposable
     private readonly EtcdPart _etcd;
     private readonly StoreAlarms _alarms;
     private readonly CompactionJob _compaction;
+    private readonly OutboxRelay _relay;
     private StoreKafka? _kafka;
 
     /// <summary>Creates the part. No file is created before the first topic.</summary>
@@ -42,6 +44,7 @@ internal sealed class QueuePart : ServerPart, IDisposable
         _etcd = etcd;
         _alarms = alarms;
         _compaction = new CompactionJob(Store, member.Host);
+        _relay = new OutboxRelay(Store, member.Host);
         member.Host.Questions.AnswerLater(Question.Backup, Store.Holds.AnswerAsync);
     }
 
@@ -71,6 +74,7 @@ internal sealed class QueuePart : ServerPart, IDisposable
             .. new QueueJobs(Store, _member.Host, new ExpiryAlarms(_alarms, _member.Logger).ReportAsync).Declare(),
             new DelayJob(Store, _member.Host, _member.Logger).Declare(),
             _compaction.Declare(),
+            _relay.Declare(),
         ];
         return [.. ofData.Select(job => job with { Needs = CatalogAccess.Id }), .. _kafka?.DeclareJobs(_member.Host)
             ?? []];
@@ -78,7 +82,7 @@ internal sealed class QueuePart : ServerPart, IDisposable
 
     /// <inheritdoc/>
     public override IEnumerable<Problem> FindProblems() => QueueLimits.FindProblems(QueueLimits.Get(Store, _kafka))
-        .Concat(FindMissingListeners(Store))
+        .Concat(FindMissingListeners(Store)).Concat(OutboxHealth.FindProblems(_relay))
         .Concat(_kafka?.Metrics.Recent.Find(_member.Options.Name) ?? []).Concat(FindShortfalls().Take(1))
         .Concat(_compaction.GetProblems() is [var first, ..] all ? [Describe(first, all.Length)] : []);
 
@@ -86,6 +90,7 @@ internal sealed class QueuePart : ServerPart, IDisposable
     public override Task WriteMetricsAsync(MetricsText text, CancellationToken cancellation)
     {
         _kafka?.Metrics.Write(text);
+        OutboxHealth.Write(text, _relay);
         return new QueueMetrics(Store, _kafka).WriteAsync(text, cancellation);
     }
 

@@ -163,8 +163,7 @@ internal sealed class MetadataRequest(QueueStore store, Action<string> report)
         var unknown = topics.FindAll(entry => entry is { Topic: null, Error: KafkaError.LeaderNotAvailable });
         view = unknown.Count == 0 ? view : await store.Catalog.ReadViewAsync(cancellation).ConfigureAwait(false);
         var refused = unknown.Count == 0 || !mayCreate ? [] : await store.Catalog
-            .ReadAsync(state => state.RefusedTopics?.ToList() ?? [], ReadConsistency.Local, cancellation)
-            .ConfigureAwait(false);
+            .ReadRefusedTopicsAsync(cancellation).ConfigureAwait(false);
         var created = 0;
         foreach (var entry in unknown)
         {

@@ -1,0 +1,186 @@
+using Sampan.Base;
+using Sampan.Composition;
+using Sampan.Model;
+using Sampan.MultiRaft.Abstractions;
+using Sampan.Placement.Rules;
+using Sampan.Queue.Hosting;
+using Sampan.Regions.Outbox;
+
+namespace Sampan.Queue.Outbox;
+
+/// <summary>
+/// Moves the messages of committed writes to their topics, while this member leads the region that stores new ones. It
+/// keeps nothing that another leader would need, and the commands of a former leader do no harm.
+/// </summary>
+internal sealed class OutboxRelay(QueueStore queue, StoreHost host)
+{
+    private static readonly TimeSpan _interval = TimeSpan.FromSeconds(1);
+
+    private readonly StoredOutbox _outbox = new(host, queue.Options.RequestTimeout);
+
+    // Guards the counter.
+    private readonly Lock _gate = new();
+    private long _delivered;
+    private Term? _term;
+    private GroupId _region;
+
+    /// <summary>How many messages this member has moved. Any thread.</summary>
+    public long Delivered => Count(0);
+
+    /// <summary>Lists the topics whose messages have waited for at least a time, and why. Any thread.</summary>
+    public List<(string Topic, string Reason)> ListHeld(TimeSpan age) => _term?.Held.List(age) ?? [];
+
+    /// <summary>Declares the job.</summary>
+    public StoreJob Declare() => StoreJob.Every(_interval, "send the messages of writes", StepAsync) with
+    {
+        NextChange = () => queue.Regions.Machines.Sent.Next,
+    };
+
+    private async Task StepAsync(CancellationToken stopping)
+    {
+        while (FindTerm() is { } term)
+        {
+            BeginRetry(term);
+
+            // A row that is stored from now on changes this number, and triggers the next step.
+            var last = queue.Regions.Machines.Find(term.Region)?.Deadlines.LastMessage;
+            var (skipped, mustRewind) = term.Held.TakeSkipped();
+            if (mustRewind)
+            {
+                term.Rewind();
+            }
+
+            if (term.Rest is null && term.LastMessage == last)
+            {
+                return;
+            }
+
+            try
+            {
+                var start = term.Rest ?? term.End;
+                var page = await MoveAsync(start, topic => !skipped.Contains(topic), term.Held.Hold, stopping)
+                    .ConfigureAwait(false);
+                term.LastMessage = last;
+                term.Rest = page.Next;
+                term.End = page.Rows is [.., var row] ? KeyRange.Of(row.Key).End : term.End;
+            }
+            catch (RaftException)
+            {
+                // The rows are unavailable, which is a problem of its own. After a rescue, earlier ones can return.
+                term.Rewind();
+                return;
+            }
+        }
+    }
+
+    // Returns what the relay knows while this member leads the region of new rows; null if it does not.
+    private Term? FindTerm()
+    {
+        var machines = queue.Regions.Machines;
+        if (!IsLed(_region))
+        {
+            _region = machines.All.Select(region => region.Key).Where(IsLed).DefaultIfEmpty().Min();
+        }
+
+        if (host.StatusOf(_region) is not { } status || machines.Find(_region)?.Report is not { } report)
+        {
+            return _term = null;
+        }
+
+        var isSame = _term?.Region == _region && _term.Number == status.Term && _term.Version == report.Version;
+        return _term = isSame ? _term : new Term(_region, status.Term, report.Version, new HeldTopics(queue.Time));
+
+        bool IsLed(GroupId region) => machines.Find(region)?.Report.Serves(OutboxKeys.Next.Span) == true
+            && host.StatusOf(region) is { IsLeader: true, Failure: null };
+    }
+
+    // A topic that keeps failing must not delay the others, so its rows have a pass of their own.
+    private void BeginRetry(Term term)
+    {
+        if (queue.Time.GetElapsedTime(term.RetriedAt) >= _interval && term.Held.List(TimeSpan.Zero) is [_, ..])
+        {
+            term.RetriedAt = queue.Time.GetTimestamp();
+            host.Jobs.Begin("retry the messages of writes", key: 0, stopping => RetryAsync(term.Held, stopping));
+        }
+    }
+
+    private async Task RetryAsync(HeldTopics held, CancellationToken stopping)
+    {
+        var topics = held.List(TimeSpan.Zero).Select(one => one.Topic).ToHashSet(StringComparer.Ordinal);
+        try
+        {
+            for (ReadOnlyMemory<byte>? rest = ReadOnlyMemory<byte>.Empty; rest is { } start && topics.Count > 0;)
+            {
+                rest = (await MoveAsync(start, topics.Contains, Fail, stopping).ConfigureAwait(false)).Next;
+            }
+
+            held.Release(topics);
+        }
+        catch (RaftException)
+        {
+            // The rows are unavailable, so the topics stay held.
+        }
+
+        void Fail(string topic, string reason)
+        {
+            topics.Remove(topic);
+            held.Hold(topic, reason);
+        }
+    }
+
+    // Moves the rows of some topics in the page that begins at a key.
+    private async Task<StoredOutbox.Page> MoveAsync(
+        ReadOnlyMemory<byte> start, Predicate<string> includes, Action<string, string> fail, CancellationToken stopping)
+    {
+        StoredOutbox.Page page;
+        PageDelivery delivery;
+        do
+        {
+            page = await _outbox.ReadAsync(start, stopping).ConfigureAwait(false);
+            delivery = new PageDelivery(queue, host, _outbox, stopping);
+        }
+        while (!await delivery.TryRunAsync(page.Rows.FindAll(row => includes(row.Message.Topic))).ConfigureAwait(false));
+
+        Count(delivery.Delivered);
+        foreach (var (topic, reason) in delivery.Failures)
+        {
+            fail(topic, reason);
+        }
+
+        if (page.WrongKey is { } key && includes(HeldTopics.WrongKeys))
+        {
+            fail(HeldTopics.WrongKeys, key);
+        }
+
+        return page;
+    }
+
+    private long Count(int more)
+    {
+        lock (_gate)
+        {
+            return _delivered += more;
+        }
+    }
+
+    // Invariant: each row before End is deleted, or its topic is held.
+    private sealed record Term(GroupId Region, ulong Number, ulong Version, HeldTopics Held)
+    {
+        // The key after the last row that was read. New rows follow it.
+        public ReadOnlyMemory<byte> End { get; set; }
+
+        // Where the next page begins; null if the last page has reached the end of the rows.
+        public ReadOnlyMemory<byte>? Rest { get; set; } = ReadOnlyMemory<byte>.Empty;
+
+        // The region's latest message before the last page was read.
+        public ulong? LastMessage { get; set; }
+
+        public long RetriedAt { get; set; }
+
+        public void Rewind()
+        {
+            End = default;
+            Rest = ReadOnlyMemory<byte>.Empty;
+        }
+    }
+}

@@ -1,0 +1,73 @@
+using Sampan.Base;
+using Sampan.Composition;
+using Sampan.MultiRaft.Abstractions;
+using Sampan.Placement;
+using Sampan.Placement.Rules;
+using Sampan.Regions.Machine.Outbox;
+using Sampan.Regions.Machine.State;
+using Sampan.Regions.Machine.Writes;
+using Sampan.Routing;
+
+namespace Sampan.Regions.Outbox;
+
+/// <summary>The waiting messages, as their relay sees them. A failure is a <see cref="RaftException"/>.</summary>
+internal sealed class StoredOutbox(StoreHost host, TimeSpan requestTimeout)
+{
+    // The client draws random numbers, which a store that never sends a message should not.
+    private readonly Lazy<KeyValueStore> _keys = new(() => new(
+        new RegionDirectory(group => new RegionChannel(group, host), requestTimeout, host.Time)
+        {
+            NextRandom = host.NextRandom,
+        },
+        requestTimeout,
+        host.Time));
+
+    /// <summary>Reads the next rows from a key on. An empty key stands for the first row.</summary>
+    public async Task<Page> ReadAsync(ReadOnlyMemory<byte> start, CancellationToken cancellation)
+    {
+        var range = OutboxKeys.All.Within(KeyRange.From(start));
+        var (found, next) = await _keys.Value
+            .ReadPageAsync(range, RegionLimits.KeysMax, isBack: false, ReadConsistency.Linearizable, cancellation)
+            .ConfigureAwait(false);
+        var page = new Page { Next = next };
+        foreach (var pair in found)
+        {
+            if (OutboxRow.TryDecode(pair.Key.Span, pair.Revision, pair.Value.Memory) is { } row)
+            {
+                page.Rows.Add(row);
+            }
+            else
+            {
+                page.WrongKey ??= KeyText.Of(pair.Key.Span);
+            }
+        }
+
+        return page;
+    }
+
+    /// <summary>Stores the partitions of rows. Returns false, and stores none, if a row has changed.</summary>
+    public async Task<bool> TryChooseAsync(List<OutboxRow> rows, CancellationToken cancellation) =>
+        await TryWriteAsync([.. rows.Select(row => row.Choose(row.Partition.GetValueOrDefault()))], cancellation)
+            .ConfigureAwait(false);
+
+    /// <summary>Deletes rows.</summary>
+    public Task DeleteAsync(IEnumerable<OutboxRow> rows, CancellationToken cancellation) =>
+        TryWriteAsync([.. rows.Select(row => WriteOperation.Delete(row.Key))], cancellation);
+
+    private async Task<bool> TryWriteAsync(WriteOperation[] writes, CancellationToken cancellation) => writes is []
+        || (await _keys.Value.ExecuteAsync(writes, mayCross: true, isOfLock: false, cancellation).ConfigureAwait(false))
+        .Succeeded;
+
+    /// <summary>Some rows without a gap, from one point in time.</summary>
+    internal sealed class Page
+    {
+        /// <summary>The rows, in their order.</summary>
+        public List<OutboxRow> Rows { get; } = [];
+
+        /// <summary>The first key among them that is no row, for a message; null if there is none.</summary>
+        public string? WrongKey { get; set; }
+
+        /// <summary>Where the rest begins; null if there is none.</summary>
+        public ReadOnlyMemory<byte>? Next { get; init; }
+    }
+}
