@@ -29,6 +29,7 @@ public sealed class LivesTests(Simulator simulator)
     [InlineData("deployments", 4)]
     [InlineData("releases", 4)]
     [InlineData("ledger", 6)]
+    [InlineData("outbox", 2)]
     [InlineData("members", 1)]
     [Trait("Part", "seeds")]
     public async Task A_cluster_is_like_a_new_one_after_each_event(string kind, int lives)

@@ -14,6 +14,7 @@ internal static class Program
     {
         "members" => Lifetime.Run,
         "ledger" => Ledger.Run,
+        "outbox" => Outbox.Run,
         "deployments" => Deployments.Deployer.Run,
         "releases" => Deployments.Maintainer.Run,
         "disk" => Operator.RunOnDisk,

@@ -18,6 +18,7 @@ public sealed partial class KeyTransaction
     private readonly OrderedDictionary<Bytes, KeyValue?> _reads = [];
     private readonly OrderedDictionary<Bytes, List<(WriteOperation Write, int Order)>> _writes = [];
     private readonly List<ScannedRange> _scans = [];
+    private readonly List<WriteOperation> _messages = [];
 
     // The transaction whose function has begun this one, and so depends on its reads.
     private KeyTransaction? _outer;
@@ -81,6 +82,9 @@ public sealed partial class KeyTransaction
     /// <summary>Adds to a number. This causes no conflict, unless the transaction also reads the key.</summary>
     public void Add(Bytes key, long number) => Write(KeyWrite.Add(key, number));
 
+    /// <inheritdoc cref="KeyWrite.Send(string, Bytes?, Bytes)"/>
+    public void Send(string topic, Bytes? key, Bytes value) => Write(KeyWrite.Send(topic, key, value));
+
     /// <summary>
     /// Adds any operation. Its condition is checked at the commit, and causes no conflict. If the condition does not
     /// hold, nothing is written, and the transaction throws a <see cref="KeyConditionException"/>.
@@ -103,6 +107,12 @@ public sealed partial class KeyTransaction
         lock (_gate)
         {
             RequireOpen();
+            if (write.IsSend)
+            {
+                _messages.Add(write);
+                return;
+            }
+
             if (!_writes.TryGetValue(write.Key, out var own)
                 || (Replaces(write) && !write.KeepsExpiry && own.TrueForAll(one => IsUnconditional(one.Write))))
             {
@@ -151,7 +161,7 @@ public sealed partial class KeyTransaction
             }
 
             var rest = _writes.Values.SelectMany(own => own).OrderBy(one => one.Order).Select(one => one.Write);
-            return ([.. all, .. hasWrites ? rest : []], all.Count);
+            return ([.. all, .. hasWrites ? rest.Concat(_messages) : []], all.Count);
         }
     }
 

@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Runtime.CompilerServices;
 using Sampan.MultiRaft.Abstractions;
+using Sampan.Placement.Rules;
 using Sampan.Ranges;
 using Sampan.Regions.Machine.Format;
 using Sampan.Regions.Machine.Moves;
@@ -471,6 +472,9 @@ public sealed class KeyValueStore
             RegionStatus.TooLarge => throw Limits.RefuseTooLarge(
                 $"The value of \"{new Bytes(writes[result.Failed].Key)}\" would be above 1 MiB, or the write stores or "
                 + "returns more than 4 MiB."),
+            RegionStatus.Invalid when writes[result.Failed].IsSend => throw new CommandException(
+                $"A region ends within the keys below {OutboxKeys.Prefix}, so it cannot store messages. Remove the "
+                + "rules within that prefix, and merge the two regions."),
             _ => throw new CommandException(
                 "The region cannot read the write: its stores run a different version of Sampan."),
         };

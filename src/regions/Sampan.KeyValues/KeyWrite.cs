@@ -1,4 +1,6 @@
+using System.Diagnostics;
 using System.Diagnostics.Contracts;
+using Sampan.Regions.Machine.Outbox;
 using Sampan.Regions.Machine.State;
 using Sampan.Regions.Machine.Writes;
 
@@ -40,6 +42,27 @@ public readonly record struct KeyWrite
     public static KeyWrite Check(Bytes key) => new(WriteOperation.Check(key.Memory));
 
     /// <summary>
+    /// Sends a message to a topic of the same cluster, if and only if the write commits. The topic stores it once, and
+    /// after the messages of earlier writes with the same key. This needs <c>sampan server</c>.
+    /// </summary>
+    /// <param name="topic">The topic. It is created as for a producer if it does not exist.</param>
+    /// <param name="key">Selects the partition. Null if the order does not matter.</param>
+    /// <param name="value">The value of the message.</param>
+    [Pure]
+    public static KeyWrite Send(string topic, Bytes? key, Bytes value)
+    {
+        ArgumentException.ThrowIfNullOrEmpty(topic);
+        return Send(topic, key, value, Activity.Current?.Id is { } trace ? [new("traceparent", trace)] : []);
+    }
+
+    /// <summary>Sends a message with these headers. A null value makes it a tombstone.</summary>
+    internal static KeyWrite Send(string topic, Bytes? key, Bytes? value, List<KeyValuePair<string, string>> headers)
+    {
+        var message = new OutboxMessage(topic, key?.Memory, value?.Memory) { Headers = headers };
+        return new(Limits.CheckMessage(message, nameof(value)));
+    }
+
+    /// <summary>
     /// The same operation, if the key is at least this number before it. An absent key counts as 0. A value that is not
     /// a number causes a <see cref="CommandException"/>.
     /// </summary>
@@ -68,7 +91,7 @@ public readonly record struct KeyWrite
     /// <summary>
     /// The same operation, with the key's previous value in <see cref="KeyWriteResult.Previous"/>.
     /// </summary>
-    public KeyWrite ReturnPrevious() => new(Operation.ReturnPrevious());
+    public KeyWrite ReturnPrevious() => new(OnKey.ReturnPrevious());
 
     /// <summary>
     /// The same operation, after which the key exists for this time. Without it, a put removes the key's time to live,
@@ -97,7 +120,13 @@ public readonly record struct KeyWrite
     /// <summary>The longest time to live.</summary>
     internal static TimeSpan TimeToLiveMax => TimeSpan.FromMilliseconds(RegionLimits.LifeMillisecondsMax);
 
-    private WriteOperation WithExpiry(bool keeps) => Operation.Kind is OperationKind.Check or OperationKind.Delete
+    private WriteOperation OnKey => Operation.IsSend
+        ? throw new InvalidOperationException(
+            "A message has no condition, previous value or time to live. Add the condition to another operation of "
+            + "the write, such as Check.")
+        : Operation;
+
+    private WriteOperation WithExpiry(bool keeps) => OnKey.Kind is OperationKind.Check or OperationKind.Delete
         || Operation.KeepsExpiry || (keeps && Operation.LifeMilliseconds > 0)
         ? throw new InvalidOperationException(
             $"The operation on \"{new Bytes(Operation.Key)}\" stores no value, or already has one of ExpireAfter, "
@@ -108,7 +137,7 @@ public readonly record struct KeyWrite
         ? Operation.IfNumber(bound, number).IfPresent()
         : WithoutCondition().IfNumber(bound, number));
 
-    private WriteOperation WithoutCondition() => Operation.Condition == ConditionKind.None
+    private WriteOperation WithoutCondition() => OnKey.Condition == ConditionKind.None
         ? Operation
         : throw new InvalidOperationException(
             $"The operation on \"{new Bytes(Operation.Key)}\" already has a condition; it can have only one, or "

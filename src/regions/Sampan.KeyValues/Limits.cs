@@ -1,5 +1,6 @@
 using System.Globalization;
 using Sampan.MultiRaft.Abstractions;
+using Sampan.Regions.Machine.Outbox;
 using Sampan.Regions.Machine.State;
 using Sampan.Regions.Machine.Writes;
 
@@ -39,7 +40,8 @@ internal static class Limits
         foreach (ref readonly var write in operations)
         {
             CheckKey(write.Key, nameof(operations));
-            var length = write.Kind is OperationKind.Put or OperationKind.Append ? write.Operand.Length : 0;
+            var hasValue = write.Kind is OperationKind.Put or OperationKind.Append or OperationKind.Send;
+            var length = hasValue ? write.Operand.Length : 0;
             if (length > RegionLimits.ValueBytesMax)
             {
                 throw Refuse(
@@ -68,6 +70,15 @@ internal static class Limits
             + "empty bounds.",
             nameof(prefix),
             isEmpty: true);
+
+    /// <summary>Returns the operation for a message, unless the message is too large.</summary>
+    public static WriteOperation CheckMessage(OutboxMessage message, string parameter) =>
+        WriteOperation.Send(message) is var send && send.Operand.Length <= OutboxMessage.BytesMax
+            ? send
+            : throw Refuse(
+                $"The message for {message.Topic} has {Text(send.Operand.Length)} bytes; in a write, it must have at "
+                + $"most {Text(OutboxMessage.BytesMax)}.",
+                parameter);
 
     /// <summary>Reads a number that a region has accepted.</summary>
     public static long ParseNumber(Bytes value) =>

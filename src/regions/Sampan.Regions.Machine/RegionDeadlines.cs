@@ -23,6 +23,12 @@ internal readonly record struct RegionDeadlines(
     /// <inheritdoc cref="State.RegionState.HasRanges"/>
     public bool HasRanges { get; init; }
 
+    /// <inheritdoc cref="State.RegionState.HasMessages"/>
+    public bool HasMessages { get; init; }
+
+    /// <inheritdoc cref="Outbox.RegionOutbox.Stored"/>
+    public long StoredMessages { get; init; }
+
     /// <summary>How many writes and steps this replica has told its callers to repeat, because of intents.</summary>
     public long Conflicts { get; init; }
 }

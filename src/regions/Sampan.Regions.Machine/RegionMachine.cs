@@ -5,6 +5,7 @@ using Sampan.MultiRaft.Abstractions;
 using Sampan.Regions.Machine.Backups;
 using Sampan.Regions.Machine.Format;
 using Sampan.Regions.Machine.Moves;
+using Sampan.Regions.Machine.Outbox;
 using Sampan.Regions.Machine.Ranges;
 using Sampan.Regions.Machine.Reads;
 using Sampan.Regions.Machine.Snapshots;
@@ -66,6 +67,7 @@ internal sealed class RegionMachine : IStateMachine
         _writer = new KeyWriter(region, _keys, _pending, _expiry, _conflicts)
         {
             Ranges = new RangeReads(region, _keys, _pending, _views),
+            Outbox = new RegionOutbox(_keys, _pending),
         };
         _transactions = new RegionTransactions(_rows, _conflicts, additions, _writer, ranges, _views);
         _moves = new RegionMoves(region, _keys, _pending, _expiry, _rows);
@@ -97,6 +99,8 @@ internal sealed class RegionMachine : IStateMachine
             SharesKeys = _state.SharesKeys,
             SharesNumbers = _state.SharesNumbers,
             HasRanges = _state.HasRanges,
+            HasMessages = _state.HasMessages,
+            StoredMessages = _writer.Outbox.Stored,
             Conflicts = _answeredConflicts,
         };
 

@@ -2,11 +2,11 @@ namespace Sampan;
 
 /// <summary>
 /// Sends messages, starts sagas and signals them, if and only if the transaction of the calling code commits. Get it
-/// from dependency injection after <c>AddTransactions</c>.
+/// from dependency injection after <c>AddTransactions</c>. The key-value store also needs <c>AddMessageSender</c>.
 /// </summary>
 /// <remarks>
-/// Each call executes a statement on the connection of the transaction, so await it before the next query. A rollback
-/// to a savepoint discards the later calls. Outside of a transaction, the methods throw an
+/// In a database, each call executes a statement on the connection of the transaction, so await it before the next
+/// query. A rollback to a savepoint discards the later calls. Outside of a transaction, the methods throw an
 /// <see cref="InvalidOperationException"/>.
 /// </remarks>
 public interface IOutbox

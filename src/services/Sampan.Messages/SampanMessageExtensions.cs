@@ -8,6 +8,7 @@ using Sampan.Base;
 using Sampan.Inbox;
 using Sampan.Messaging;
 using Sampan.Records;
+using Sampan.SqlTransactions;
 using Sampan.Steps;
 
 namespace Sampan;
@@ -19,7 +20,7 @@ namespace Sampan;
 /// </summary>
 public static class SampanMessageExtensions
 {
-    /// <summary>Adds the <see cref="MessageSender"/>.</summary>
+    /// <summary>Adds the <see cref="MessageSender"/> and the <see cref="IOutbox"/>.</summary>
     public static IServiceCollection AddMessageSender(this IServiceCollection services)
     {
         // Otherwise, an application that only sends would notice a wrong setting at its first message.
@@ -121,6 +122,7 @@ public static class SampanMessageExtensions
         KafkaLibrary.PreferPackaged();
         SampanSagaExtensions.AddWorkContext(services);
         services.AddLogging().TryAddSingleton(provider => new Stalls(SampanSagaExtensions.TimeOf(provider)));
+        services.TryAddSingleton<IOutbox>(provider => new CurrentOutbox(provider));
         services.AddHealthChecks().AddCheck<Stalls>("sampan-messages");
         return services
             .AddSingleton(provider => new MessageFormat(provider))
@@ -129,7 +131,10 @@ public static class SampanMessageExtensions
                 provider.GetRequiredService<MessageFormat>(),
                 provider.GetRequiredService<CurrentTenant>(),
                 provider.GetRequiredService<InboxAttempts>(),
-                MessageFormat.BatchBytesOf(provider)))
+                MessageFormat.BatchBytesOf(provider))
+            {
+                Recorded = provider.GetService<RecordedMessages>(),
+            })
             .AddSingleton(provider => new MessageSender(provider));
     }
 

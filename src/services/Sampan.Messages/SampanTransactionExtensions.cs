@@ -73,7 +73,6 @@ public static class SampanTransactionExtensions
         });
         services.AddKeyedSingleton(typeof(TDatabase), (provider, _) => database(provider));
         services.AddSingleton(provider => provider.GetRequiredKeyedService<SqlDatabase>(typeof(TDatabase)));
-        services.TryAddSingleton<IOutbox>(provider => new CurrentOutbox(provider));
         services.TryAddScoped<SessionSlot>();
         services.TryAddScoped(scope => scope.GetRequiredService<SessionSlot>().RequireTransaction());
         services.AddOutboxSource(typeof(TDatabase), source);

@@ -32,6 +32,7 @@ public sealed class TransactionTester : IAsyncDisposable
         ArgumentNullException.ThrowIfNull(configure);
         var services = new ServiceCollection();
         configure(services);
+        services.AddSingleton(new KeyOrders.Recorder(order => _recorded.Add([OutgoingMessage.Of(order)])));
         _services = services.AddMessaging().AddSingleton(_recorded).BuildServiceProvider(validateScopes: true);
     }
 

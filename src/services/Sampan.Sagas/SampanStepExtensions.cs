@@ -30,7 +30,7 @@ public static class SampanStepExtensions
 
     /// <summary>
     /// Adds transactions in the key-value store. Classes with <c>[Transactional&lt;KeyTransaction&gt;]</c> inject the
-    /// <see cref="KeyTransaction"/>. These transactions cannot send messages or start sagas.
+    /// <see cref="KeyTransaction"/>. Their messages and their new sagas commit with their keys.
     /// </summary>
     /// <param name="services">The services of the application.</param>
     /// <param name="store">Returns the store. It is called once.</param>
@@ -48,8 +48,14 @@ public static class SampanStepExtensions
         ArgumentException.ThrowIfNullOrEmpty(inboxPrefix);
         var retention = KeyInbox.CheckRetention(inboxRetention ?? KeyInbox.KeepMin, nameof(inboxRetention));
         return TransactionalClasses
-            .AddLoop<KeyTransaction>(
-                services, provider => new KeyLoop(provider, store(provider), inboxPrefix, retention))
+            .AddLoop<KeyTransaction>(services, provider => new KeyLoop(
+                provider,
+                provider.GetRequiredKeyedService<KeyValueStore>(typeof(KeyTransaction)),
+                inboxPrefix,
+                retention))
+            .AddKeyedSingleton(typeof(KeyTransaction), (provider, _) => store(provider))
+            .AddSingleton(provider => new KeyOrders(provider, inboxPrefix))
+            .AddHostedService(provider => provider.GetRequiredService<KeyOrders>())
             .AddScoped<KeyLoop.Slot>()
             .AddScoped(scope => scope.GetRequiredService<KeyLoop.Slot>().Keys ?? throw new InvalidOperationException(
                 "A KeyTransaction exists only in a class with [Transactional<KeyTransaction>], and in "

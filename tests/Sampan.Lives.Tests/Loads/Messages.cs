@@ -74,9 +74,13 @@ internal sealed class Messages(World world, Cluster cluster, string topic, int p
         return offset;
     }
 
-    protected override async Task<Dictionary<int, long>> ReadAsync(Clients member)
+    protected override async Task<Dictionary<int, long>> ReadAsync(Clients member) => (await ListAsync(member))
+        .ToDictionary(message => BitConverter.ToInt32(message.Value!.Value.Span), message => message.Offset);
+
+    /// <summary>Fetches all messages, one partition after the other.</summary>
+    public async Task<List<BatchMessage>> ListAsync(Clients member)
     {
-        var found = new Dictionary<int, long>();
+        var found = new List<BatchMessage>();
         var isDense = Skipped == 0;
         for (var partition = 0; partition < partitions; partition++)
         {
@@ -94,7 +98,7 @@ internal sealed class Messages(World world, Cluster cluster, string topic, int p
                     foreach (var message in BatchReader.Read(rest[..(int)RecordBatch.SizeBytes(rest.Span)]))
                     {
                         Assert.False(isDense && message.Offset > offset++, $"{topic}-{partition} has a gap.");
-                        found.Add(BitConverter.ToInt32(message.Value!.Value.Span), message.Offset);
+                        found.Add(message);
                     }
 
                     offset = RecordBatch.BaseOffset(rest.Span) + RecordBatch.OffsetCount(rest.Span);

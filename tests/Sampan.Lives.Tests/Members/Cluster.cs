@@ -99,7 +99,9 @@ internal sealed class Cluster
         AwaitNoProblem();
     }
 
-    public void ChangeRegion() => Do("split or merge a region", ChangeRegionAsync);
+    /// <summary>Splits or merges the region of a key, or of any account.</summary>
+    public void ChangeRegion(Bytes? key = null) => Do(
+        "split or merge a region", member => ChangeRegionAsync(member, key ?? _world.Choose(Transfers.Accounts)));
 
     public void AssertServes(IReadOnlyList<Node> members)
     {
@@ -168,15 +170,16 @@ internal sealed class Cluster
 
     private static bool IsPlacing(MemberCore core) => core.Host.StatusOf(RegionNumber.Placement)?.IsLeader == true;
 
-    private async Task ChangeRegionAsync(Clients member)
+    private async Task ChangeRegionAsync(Clients member, Bytes chosen)
     {
-        var key = _world.Choose(Transfers.Accounts).Memory.ToArray();
+        var key = chosen.ToArray();
         await member.Keys.GetAsync(key);
         var all = await member.Placement.ReadAsync(new ListRegions(), ReadConsistency.Linearizable, default);
         var regions = all.Select(one => one.Report).OfType<ReportedRegion>().Where(one => one.Keys is { }).ToList();
         var source = regions.Find(one => one.Keys!.Range.Contains(key)) ?? throw new RefusedException("no report");
         var previous = regions.Find(one => one.Keys!.IsFollowedBy(source.Keys!));
-        var goal = regions.Count < 4 || previous is null ? Goal.OfSplit(0, key) : Goal.OfMerge(previous.Region);
+        var isSplit = previous is null || (regions.Count < 4 && source.Keys!.CanDivideAt(key));
+        var goal = isSplit ? Goal.OfSplit(0, key) : Goal.OfMerge(previous!.Region);
         await Administrator.DecideAsync(member, Decide.For(source, goal, "the test requested it"));
     }
 }

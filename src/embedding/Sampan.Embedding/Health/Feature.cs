@@ -50,6 +50,9 @@ internal sealed record Feature(string Name, string Purpose)
     /// <summary>The steps and the intents that check or freeze a range.</summary>
     public static readonly Feature Ranges = new("ranges", "scans in transactions and snapshots");
 
+    /// <summary>The steps whose operations send messages.</summary>
+    public static readonly Feature KeyMessages = new("key-messages", "messages that commit with a write");
+
     /// <summary>Enums as names in the states and commands of an application. Members of a cluster have none.</summary>
     public static readonly Feature EnumNames = new("enum-names", "enums as names");
 
@@ -64,6 +67,6 @@ internal sealed record Feature(string Name, string Purpose)
     [
         KeyExpiry, ProducerExpiry, ClockOffsets, RuleInheritance, TopicSettings, TopicCompaction,
         ConsumerProtocol, KafkaListeners, Transactions, IfPresent, SharedKeys, OffsetJumps, PartitionLives,
-        SharedNumbers, Ranges,
+        SharedNumbers, Ranges, KeyMessages,
     ];
 }

@@ -43,14 +43,14 @@ internal sealed class OutboxRelay(QueueStore queue, StoreHost host)
             BeginRetry(term);
 
             // A row that is stored from now on changes this number, and triggers the next step.
-            var last = queue.Regions.Machines.Find(term.Region)?.Deadlines.LastMessage;
+            var stored = queue.Regions.Machines.Find(term.Region)?.Deadlines.StoredMessages;
             var (skipped, mustRewind) = term.Held.TakeSkipped();
             if (mustRewind)
             {
                 term.Rewind();
             }
 
-            if (term.Rest is null && term.LastMessage == last)
+            if (term.Rest is null && term.Stored == stored)
             {
                 return;
             }
@@ -60,7 +60,7 @@ internal sealed class OutboxRelay(QueueStore queue, StoreHost host)
                 var start = term.Rest ?? term.End;
                 var page = await MoveAsync(start, topic => !skipped.Contains(topic), term.Held.Hold, stopping)
                     .ConfigureAwait(false);
-                term.LastMessage = last;
+                term.Stored = stored;
                 term.Rest = page.Next;
                 term.End = page.Rows is [.., var row] ? KeyRange.Of(row.Key).End : term.End;
             }
@@ -172,8 +172,8 @@ internal sealed class OutboxRelay(QueueStore queue, StoreHost host)
         // Where the next page begins; null if the last page has reached the end of the rows.
         public ReadOnlyMemory<byte>? Rest { get; set; } = ReadOnlyMemory<byte>.Empty;
 
-        // The region's latest message before the last page was read.
-        public ulong? LastMessage { get; set; }
+        // The replica's count of messages before the last page was read.
+        public long? Stored { get; set; }
 
         public long RetriedAt { get; set; }
 

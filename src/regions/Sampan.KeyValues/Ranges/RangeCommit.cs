@@ -34,7 +34,7 @@ internal sealed class RangeCommit(
                 ? GiveUp("its ranges have more than 16 MiB in one region")
                 : result;
         }
-        catch (RaftException refusal) when (WriteCoordinator.MayNeedUpgrade(refusal))
+        catch (RaftException refusal) when (WriteCoordinator.MayDoWithout(refusal, writes))
         {
             // A member of an earlier release denies a limited user each command that the member does not know.
             if (refusal.Code == RaftErrorCode.AccessDenied && await AcceptsRangesAsync().ConfigureAwait(false))

@@ -21,6 +21,7 @@ internal sealed class RegionClient
     // These steps can wait for an upgrade, which must not delay the other steps.
     private readonly RegionBatches? _presenceSteps;
     private readonly RegionBatches? _rangeSteps;
+    private readonly RegionBatches? _messageSteps;
 
     /// <summary>A client of the region at the end of this channel.</summary>
     public RegionClient(IGroupChannel channel, TimeSpan requestTimeout, TimeProvider time)
@@ -42,6 +43,7 @@ internal sealed class RegionClient
             new(this, directory, shared.Steps, isWrite: true) { Kind = RegionCommandKind.Steps });
         _presenceSteps = new(this, directory, shared.Steps, isWrite: true) { Kind = RegionCommandKind.PresenceSteps };
         _rangeSteps = new(this, directory, shared.Steps, isWrite: true) { Kind = RegionCommandKind.RangeSteps };
+        _messageSteps = new(this, directory, shared.Steps, isWrite: true) { Kind = RegionCommandKind.MessageSteps };
     }
 
     /// <summary>Sends an atomic write, which takes effect at most once.</summary>
@@ -68,6 +70,7 @@ internal sealed class RegionClient
             RegionCommandKind.Steps => _batches?.Steps,
             RegionCommandKind.PresenceSteps => _presenceSteps,
             RegionCommandKind.RangeSteps => _rangeSteps,
+            RegionCommandKind.MessageSteps => _messageSteps,
             _ => null,
         };
         if (step.Length <= RegionBatches.ItemBytesMax && batches is not null && _batches?.Shared.IsAccepted() == true

@@ -18,6 +18,12 @@ internal sealed class KeyHeat
     /// <summary>Counts a write, and returns the position of its busiest key. Checks can share a key.</summary>
     public int ChooseHome(WriteOperation[] writes)
     {
+        // The decision stores the messages, which gives them the order of the commits.
+        if (Array.FindIndex(writes, static write => write.IsSend) is >= 0 and var message)
+        {
+            return message;
+        }
+
         var (home, most) = (0, -1);
         for (var i = 0; i < writes.Length; i++)
         {

@@ -70,6 +70,10 @@ internal sealed class WriteCoordinator
     public static bool MayNeedUpgrade(RaftException refusal) => refusal.Outcome == RequestOutcome.NotApplied
         && refusal.Code is RaftErrorCode.UnknownCommand or RaftErrorCode.InvalidRequest or RaftErrorCode.AccessDenied;
 
+    /// <summary>Whether a refused write may succeed with the commands of an earlier release.</summary>
+    public static bool MayDoWithout(RaftException refusal, WriteOperation[] writes) =>
+        MayNeedUpgrade(refusal) && !Array.Exists(writes, static write => write.IsSend);
+
     /// <summary>Returns a result, or throws a <see cref="RaftException"/> if the write has waited too long.</summary>
     public RegionResult RequireAdmitted(RegionResult result, WriteOperation[] writes)
     {
@@ -168,7 +172,7 @@ internal sealed class WriteCoordinator
                         .WaitAsync(cancellation).ConfigureAwait(false),
                 };
             }
-            catch (RaftException refusal) when (mayCross && parts.Count > 1 && MayNeedUpgrade(refusal))
+            catch (RaftException refusal) when (mayCross && parts.Count > 1 && MayDoWithout(refusal, writes))
             {
                 var reason = $"the cluster cannot change them atomically yet: {refusal.Message}";
                 result = await WriteWithoutStepsAsync(writes, reason, cancellation).ConfigureAwait(false);

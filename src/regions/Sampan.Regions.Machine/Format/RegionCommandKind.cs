@@ -61,4 +61,7 @@ internal enum RegionCommandKind : byte
 
     /// <summary><see cref="PresenceSteps"/> whose operations can check ranges.</summary>
     RangeSteps = 19,
+
+    /// <summary><see cref="RangeSteps"/> whose operations can send messages.</summary>
+    MessageSteps = 20,
 }

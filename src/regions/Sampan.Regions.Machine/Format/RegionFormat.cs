@@ -28,7 +28,7 @@ namespace Sampan.Regions.Machine.Format;
 /// WriteEach, WriteExpiring  as Write; if 2 is added to the second field, a time to live in ms (8) follows the operand
 /// Expire       the largest number of keys to delete (4)
 /// Backup       step (1), ID of the backup (8)
-/// Steps, PresenceSteps, ViewStep, RangeSteps  number of steps (4), each as a TransactionStep
+/// Steps, PresenceSteps, ViewStep, RangeSteps, MessageSteps  number of steps (4), each as a TransactionStep
 /// IngestRows   as Ingest; after the chunk: the fence (8), the number of rows (4), each row (length, bytes)
 /// ShareKeys, ShareNumbers  none
 /// ReserveForRead  ID of the read (8), its keys (range), whether it has ended (1)
@@ -166,7 +166,7 @@ internal static class RegionFormat
         RequestFormat.IsOpen(command)
         || (RequestFormat.TryReadCommand(command, out _)
             && KindOf(RequestFormat.NamedPartOf(command)) is >= (byte)RegionCommandKind.Write
-                and <= (byte)RegionCommandKind.RangeSteps);
+                and <= (byte)RegionCommandKind.MessageSteps);
 
     /// <summary>Whether a command belongs to the second set, which stores of earlier releases cannot apply.</summary>
     public static bool NeedsUpgrade(ReadOnlyMemory<byte> command) =>
@@ -198,7 +198,7 @@ internal static class RegionFormat
 
     /// <summary>Whether the steps in commands of this kind can have ranges.</summary>
     public static bool HasRanges(RegionCommandKind kind) =>
-        kind is RegionCommandKind.ViewStep or RegionCommandKind.RangeSteps;
+        kind is RegionCommandKind.ViewStep or RegionCommandKind.RangeSteps or RegionCommandKind.MessageSteps;
 
     /// <summary>Returns the operations of a write of any kind; null for other bytes.</summary>
     public static List<WriteOperation>? OperationsOf(ReadOnlyMemory<byte> command) =>
@@ -250,7 +250,8 @@ internal static class RegionFormat
 
     /// <summary>Whether a command can store more than before: it is no deletion.</summary>
     public static bool NeedsSpace(ReadOnlySpan<byte> command) => OperationsOf(command.ToArray())
-        ?.Exists(one => one.Kind is OperationKind.Put or OperationKind.Append or OperationKind.Add) == true;
+        ?.Exists(one => one.Kind is OperationKind.Put or OperationKind.Append or OperationKind.Add or OperationKind.Send)
+        == true;
 
     /// <summary>Whether a command only sets the expiry times of keys that exist.</summary>
     public static bool IsRenewal(ReadOnlySpan<byte> command) => OperationsOf(command.ToArray())?.TrueForAll(

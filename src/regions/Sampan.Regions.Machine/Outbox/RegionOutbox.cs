@@ -5,11 +5,11 @@ using Sampan.Regions.Machine.Writes;
 
 namespace Sampan.Regions.Machine.Outbox;
 
-/// <summary>Stores the messages of a write as rows, in the order of the commits (I-107).</summary>
+/// <summary>Stores the messages of a write as rows, in the order of the commits (I-120).</summary>
 internal sealed class RegionOutbox(RegionKeys keys, PendingChanges pending)
 {
-    /// <summary>The position of the latest row that this replica has begun to store; 0 if there is none.</summary>
-    public ulong LastPosition { get; private set; }
+    /// <summary>How many rows this replica has begun to store. A write that fails takes its rows back.</summary>
+    public long Stored { get; private set; }
 
     /// <summary>Returns how many revisions a write uses. Each message gets one as its position.</summary>
     public static ulong CountRevisions(ReadOnlySpan<WriteOperation> operations)
@@ -34,7 +34,7 @@ internal sealed class RegionOutbox(RegionKeys keys, PendingChanges pending)
 
         var row = OutboxRow.Encode(state.TimeTicks, operation.Operand.Span);
         pending.Put(keys.Key(key), new StoredValue(revision, row).Encode());
-        LastPosition = position;
+        Stored++;
         return RegionStatus.Done;
     }
 }

@@ -82,6 +82,9 @@ internal sealed class RegionState
     /// </summary>
     public bool HasRanges { get; private set; }
 
+    /// <summary>Whether the region has had a step with messages, which proves that all members know it.</summary>
+    public bool HasMessages { get; set; }
+
     /// <summary>Describes the region to its callers.</summary>
     public RegionReport Report => new(Range, Version, Revision, LastTarget, Move);
 
@@ -90,13 +93,15 @@ internal sealed class RegionState
         get => (HasPresenceSteps ? RegionTraits.PresenceSteps : RegionTraits.None)
             | (SharesKeys ? RegionTraits.SharedKeys : RegionTraits.None)
             | (SharesNumbers ? RegionTraits.SharedNumbers : RegionTraits.None)
-            | (HasRanges ? RegionTraits.Ranges : RegionTraits.None);
+            | (HasRanges ? RegionTraits.Ranges : RegionTraits.None)
+            | (HasMessages ? RegionTraits.Messages : RegionTraits.None);
         set
         {
             HasPresenceSteps = value.HasFlag(RegionTraits.PresenceSteps);
             SharesKeys = value.HasFlag(RegionTraits.SharedKeys);
             SharesNumbers = value.HasFlag(RegionTraits.SharedNumbers);
             HasRanges = value.HasFlag(RegionTraits.Ranges);
+            HasMessages = value.HasFlag(RegionTraits.Messages);
         }
     }
 

@@ -18,4 +18,7 @@ internal enum RegionTraits : byte
 
     /// <summary>See <see cref="RegionState.HasRanges"/>.</summary>
     Ranges = 8,
+
+    /// <summary>See <see cref="RegionState.HasMessages"/>.</summary>
+    Messages = 16,
 }

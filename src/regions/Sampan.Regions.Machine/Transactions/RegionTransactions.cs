@@ -1,5 +1,6 @@
 using Sampan.Base;
 using Sampan.Regions.Machine.Format;
+using Sampan.Regions.Machine.Outbox;
 using Sampan.Regions.Machine.Ranges;
 using Sampan.Regions.Machine.State;
 using Sampan.Regions.Machine.Writes;
@@ -45,6 +46,7 @@ internal sealed class RegionTransactions(
 
         state.LastRow = Math.Max(state.LastRow, 1);
         state.HasPresenceSteps |= kind == RegionCommandKind.PresenceSteps;
+        state.HasMessages |= kind == RegionCommandKind.MessageSteps;
         if (RegionFormat.HasRanges(kind))
         {
             state.BeginRanges();
@@ -205,7 +207,7 @@ internal sealed class RegionTransactions(
             }
         }
 
-        var revision = Math.Max(state.Revision, step.Revision) + 1;
+        var revision = Math.Max(state.Revision, step.Revision) + RegionOutbox.CountRevisions(step.Operations);
         var result = writer.Execute(state, step.Operations, revision, step.Bytes) ?? RegionResult.OfRevision(revision);
         Invariant.Holds(result.Status == RegionStatus.Done ? state.Revision == revision : state.Revision < revision);
         if (result.Status == RegionStatus.Done && step.Keys.Count > 0)

@@ -49,11 +49,15 @@ internal sealed class TransactionStep(TransactionStepKind kind, UInt128 id)
     /// <summary>Whether it only concerns the views of a snapshot, and no key.</summary>
     public bool IsOfView => Kind is TransactionStepKind.RenewView or TransactionStepKind.ReleaseView;
 
+    /// <summary>Whether it sends a message.</summary>
+    public bool HasMessages => Array.Exists(Operations, static operation => operation.IsSend);
+
     /// <summary>The oldest kind of command that can carry it.</summary>
     public RegionCommandKind Command => Operations switch
     {
         _ when IsOfView => RegionCommandKind.ViewStep,
         [{ Kind: OperationKind.FreezeRange }, ..] => RegionCommandKind.ViewStep,
+        _ when HasMessages => RegionCommandKind.MessageSteps,
         var all when Array.Exists(all, static operation => operation.ReadsRange) => RegionCommandKind.RangeSteps,
         var all when Array.Exists(all, static operation => operation.NeedsPresence) => RegionCommandKind.PresenceSteps,
         _ => RegionCommandKind.Steps,
@@ -145,7 +149,8 @@ internal sealed class TransactionStep(TransactionStepKind kind, UInt128 id)
         && Kind switch
         {
             TransactionStepKind.Write => Operations.Length > 0,
-            TransactionStepKind.Prepare => Operations.Length > 0 && Id != 0 && DeadlineTicks <= DateTime.MaxValue.Ticks,
+            TransactionStepKind.Prepare => Operations.Length > 0 && Id != 0 && DeadlineTicks <= DateTime.MaxValue.Ticks
+                && !HasMessages,
             TransactionStepKind.Decide or TransactionStepKind.Probe => Operations.Length > 0 && Id != 0,
             TransactionStepKind.Resolve => Keys.Count > 0,
             TransactionStepKind.Ask or TransactionStepKind.Forget => true,

@@ -2,6 +2,7 @@ using System.Runtime.InteropServices;
 using Sampan.Base;
 using Sampan.Model;
 using Sampan.Regions.Machine.Format;
+using Sampan.Regions.Machine.Outbox;
 using Sampan.Regions.Machine.Ranges;
 using Sampan.Regions.Machine.State;
 using Sampan.Regions.Machine.Transactions;
@@ -30,6 +31,9 @@ internal sealed class KeyWriter
 
     /// <summary>Executes the operations that read a range.</summary>
     public required RangeReads Ranges { get; init; }
+
+    /// <summary>Executes the operations that send a message.</summary>
+    public required RegionOutbox Outbox { get; init; }
 
     /// <summary>How many bytes the latest write has stored and returned. The caller can reset it.</summary>
     public long Bytes { get; set; }
@@ -80,7 +84,7 @@ internal sealed class KeyWriter
 
         return _conflicts.Admit(state, operations) is { } busy
             ? RegionResult.OfDelay(_region, state.Report, new(busy))
-            : Execute(state, operations, state.Revision + 1, otherBytes: 0);
+            : Execute(state, operations, state.Revision + RegionOutbox.CountRevisions(operations), otherBytes: 0);
     }
 
     /// <summary>The same for operations that are admitted, and may be a part of a larger write.</summary>
@@ -97,7 +101,7 @@ internal sealed class KeyWriter
     public RegionResult Plan(RegionState state, ReadOnlySpan<WriteOperation> operations, List<PlannedChange> planned)
     {
         Bytes = 0;
-        var result = Run(state, operations, state.Revision + 1, planned);
+        var result = Run(state, operations, state.Revision + RegionOutbox.CountRevisions(operations), planned);
         _pending.Undo();
         return result ?? RegionResult.OfRevision(state.Revision);
     }
@@ -140,12 +144,17 @@ internal sealed class KeyWriter
     {
         _pending.Begin();
         var found = operations.Length > 1 ? new List<FoundKey>(operations.Length) : null;
+        var position = revision - RegionOutbox.CountRevisions(operations);
         FoundKey previous = default;
         foreach (ref readonly var operation in operations)
         {
-            var status = operation.ReadsRange
-                ? Ranges.Run(state, operation, planned, out previous)
-                : Run(state, operation, revision, planned, out previous);
+            previous = default;
+            var status = operation switch
+            {
+                { ReadsRange: true } => Ranges.Run(state, operation, planned, out previous),
+                { IsSend: true } => Send(state, operation, ++position, revision),
+                _ => Run(state, operation, revision, planned, out previous),
+            };
             if (status != RegionStatus.Done)
             {
                 _pending.Undo();
@@ -218,6 +227,14 @@ internal sealed class KeyWriter
         planned?[^1] = planned[^1] with { Kind = kind, Next = next };
         Store(key, kind, next);
         return RegionStatus.Done;
+    }
+
+    private RegionStatus Send(RegionState state, in WriteOperation operation, ulong position, ulong revision)
+    {
+        Bytes += operation.Operand.Length;
+        return Bytes > RegionLimits.BytesMax
+            ? RegionStatus.TooLarge
+            : Outbox.Store(state, operation, position, revision);
     }
 
     private void Store(byte[] key, RowKind kind, in StoredValue value)

@@ -29,4 +29,7 @@ internal enum OperationKind : byte
 
     /// <summary>Changes nothing, and freezes a view of a range for a snapshot.</summary>
     FreezeRange = 8,
+
+    /// <summary>Stores a message, which the cluster then moves to its topic.</summary>
+    Send = 9,
 }

@@ -1,6 +1,8 @@
 using System.Buffers.Binary;
 using Sampan.Base;
+using Sampan.Placement.Rules;
 using Sampan.Regions.Machine.Format;
+using Sampan.Regions.Machine.Outbox;
 using Sampan.Regions.Machine.Ranges;
 using Sampan.Regions.Machine.State;
 
@@ -43,7 +45,10 @@ internal readonly record struct WriteOperation
     public bool KeepsExpiry { get; init; }
 
     /// <summary>Whether only a <see cref="RegionCommandKind.Steps"/> command can carry it.</summary>
-    public bool NeedsStep => KeepsExpiry || !IsChange || Condition > ConditionKind.Value;
+    public bool NeedsStep => KeepsExpiry || !IsChange || IsSend || Condition > ConditionKind.Value;
+
+    /// <summary>Whether it sends a message. It then belongs to the home of its write.</summary>
+    public bool IsSend => Kind == OperationKind.Send;
 
     /// <summary>Whether it can change keys.</summary>
     public bool IsChange => Kind != OperationKind.Check && !ReadsRange;
@@ -103,6 +108,10 @@ internal readonly record struct WriteOperation
     /// <summary>Deletes the first keys of a range. An empty end means all following keys.</summary>
     public static WriteOperation DeleteRange(ReadOnlyMemory<byte> start, ReadOnlyMemory<byte> end) =>
         new(OperationKind.DeleteRange, start, end);
+
+    /// <summary>Sends a message if the write commits.</summary>
+    public static WriteOperation Send(OutboxMessage message) =>
+        new(OperationKind.Send, OutboxKeys.Next, message.Encode());
 
     /// <summary>Leaves a key as it is.</summary>
     public static WriteOperation Check(ReadOnlyMemory<byte> key) => new(OperationKind.Check, key, default);
@@ -209,6 +218,7 @@ internal readonly record struct WriteOperation
         return operation.IsValid() && (isStep ? kind != OperationKind.DeleteRange : !operation.NeedsStep)
             && (!operation.NeedsPresence || command >= RegionCommandKind.PresenceSteps)
             && (kind != OperationKind.CheckRange || command >= RegionCommandKind.RangeSteps)
+            && (kind != OperationKind.Send || command >= RegionCommandKind.MessageSteps)
             && (kind == OperationKind.FreezeRange) == (command == RegionCommandKind.ViewStep);
     }
 
@@ -242,6 +252,9 @@ internal readonly record struct WriteOperation
             OperationKind.DeleteRange => !Keys.IsEmpty,
             OperationKind.CheckRange => IsValidRead(RangeDigest.SizeBytes),
             OperationKind.FreezeRange => IsValidRead(IdBytes),
+            OperationKind.Send => Key.Span.SequenceEqual(OutboxKeys.Next.Span)
+                && Operand.Length <= OutboxMessage.BytesMax
+                && this is { Condition: ConditionKind.None, ReturnsPrevious: false, LifeMilliseconds: 0 },
             _ => false,
         };
 }

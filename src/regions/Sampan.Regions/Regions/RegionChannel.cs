@@ -8,6 +8,7 @@ using Sampan.MultiRaft.Abstractions;
 using Sampan.Placement;
 using Sampan.Placement.Commands;
 using Sampan.Regions.Machine.Format;
+using Sampan.Regions.Outbox;
 using Sampan.Regions.Transactions;
 using Sampan.Sessions;
 
@@ -62,6 +63,11 @@ internal sealed class RegionChannel(GroupId group, StoreHost host) : IGroupChann
             {
                 await _store.Ranges.EnsureAsync(host).WaitAsync(cancellation).ConfigureAwait(false);
             }
+
+            if (kind == RegionCommandKind.MessageSteps)
+            {
+                await AdmitMessagesAsync(_store, command, cancellation).ConfigureAwait(false);
+            }
         }
 
         if (group == RegionNumber.Placement && SetsInheritingRule(command.Span)
@@ -108,6 +114,20 @@ internal sealed class RegionChannel(GroupId group, StoreHost host) : IGroupChann
     {
         var part = RequestFormat.TryReadCommand(command, out _) ? RequestFormat.NamedPartOf(command) : [];
         return RequestFormat.TryReadName(ref part, out var name) && Ascii.Equals(name, SetInheritingRule.Name);
+    }
+
+    private static RaftException Refuse(string reason) =>
+        new(RaftErrorCode.InvalidRequest, RequestOutcome.NotApplied, reason) { IsFinal = true };
+
+    private async ValueTask AdmitMessagesAsync(
+        RegionStore store, ReadOnlyMemory<byte> command, CancellationToken cancellation)
+    {
+        var topics = store.Topics ?? throw Refuse(
+            "an embedded key-value store has no message queue, so a write cannot send a message: keep these keys in "
+            + "`sampan server`");
+        var messages = SentMessages.Of(command) ?? throw Refuse("a message of the write cannot be read");
+        await store.Messages.EnsureAsync(host).WaitAsync(cancellation).ConfigureAwait(false);
+        await topics.AdmitAsync(messages, cancellation).ConfigureAwait(false);
     }
 
     // After this error code, the caller copies the values instead. So it need not wait for a member that is down.

@@ -8,6 +8,7 @@ using Sampan.Regions.Agents;
 using Sampan.Regions.Backups;
 using Sampan.Regions.Health;
 using Sampan.Regions.Machine.Format;
+using Sampan.Regions.Outbox;
 using Sampan.Regions.Recovery;
 using Sampan.Regions.Storage;
 using Sampan.Regions.Transactions;
@@ -57,6 +58,7 @@ internal sealed class RegionStore : IDisposable
         Sharing = new TransactionUpgrade(Replicas, Machines, Feature.SharedKeys, region => region.SharesKeys);
         Numbers = new TransactionUpgrade(Replicas, Machines, Feature.SharedNumbers, region => region.SharesNumbers);
         Ranges = new TransactionUpgrade(Replicas, Machines, Feature.Ranges, region => region.HasRanges);
+        Messages = new TransactionUpgrade(Replicas, Machines, Feature.KeyMessages, region => region.HasMessages);
         Upgrade = new RegionUpgrade(Replicas);
     }
 
@@ -104,6 +106,12 @@ internal sealed class RegionStore : IDisposable
 
     /// <summary>Knows whether all stores can check and freeze ranges.</summary>
     public TransactionUpgrade Ranges { get; }
+
+    /// <summary>Knows whether all stores can apply writes with messages.</summary>
+    public TransactionUpgrade Messages { get; }
+
+    /// <summary>The topics for the messages of writes; null if this store has no message queue.</summary>
+    public IOutboxTopics? Topics { get; set; }
 
     /// <summary>Completes the writes of callers that have crashed; null before the store runs.</summary>
     public AbandonedWrites? Abandoned { get; private set; }

@@ -1,6 +1,7 @@
 using Sampan.Base;
 using Sampan.Model;
 using Sampan.Placement;
+using Sampan.Placement.Rules;
 using Sampan.Regions.Machine.Format;
 using Sampan.Regions.Machine.Ranges;
 using Sampan.Regions.Machine.Transactions;
@@ -83,16 +84,18 @@ internal readonly record struct RequestedKeys(KeyRange Keys, bool IsWrite)
     private static bool IsOfMember(TransactionStep step) =>
         step.Kind == TransactionStepKind.Ask || (step.Kind == TransactionStepKind.Resolve && step.Id == 0);
 
-    // The other steps only complete a write that was allowed. They need its ID, which no other user can guess.
+    // The other steps only complete a write that was allowed. They need its ID, which no other user can guess. A
+    // message needs the permission for its topic, which the caller checks, and none for a key.
     private static List<RequestedKeys> Of(TransactionStep step) =>
         step.Kind is TransactionStepKind.Prepare or TransactionStepKind.Decide or TransactionStepKind.Probe
+        && !step.Home.Span.SequenceEqual(OutboxKeys.Next.Span)
             ? [.. Of(step.Operations), new(KeyRange.Of(step.Home.Span), step.ChangesHome)]
             : Of(step.Operations);
 
     private static List<RequestedKeys> Of(IEnumerable<WriteOperation> writes)
     {
         var keys = new List<RequestedKeys>();
-        foreach (var write in writes)
+        foreach (var write in writes.Where(static write => !write.IsSend))
         {
             keys.Add(new RequestedKeys(write.Keys, write.IsChange));
             if (write.ReturnsPrevious || write.Condition != ConditionKind.None)

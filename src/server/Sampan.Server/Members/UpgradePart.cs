@@ -95,6 +95,7 @@ internal sealed class UpgradePart(MemberCore member, StoreAlarms keys) : ServerP
             || (feature == Feature.SharedKeys && member.Regions.Sharing.IsInUse)
             || (feature == Feature.SharedNumbers && member.Regions.Numbers.IsInUse)
             || (feature == Feature.Ranges && member.Regions.Ranges.IsInUse)
+            || (feature == Feature.KeyMessages && member.Regions.Messages.IsInUse)
             || (feature == Feature.TopicSettings && member.Queue.Settings.AreExtended)
             || (feature == Feature.TopicCompaction && CompactionJob.IsInUse(member.Queue))
             || (feature == Feature.OffsetJumps && member.Queue.Skips.HasJumped)

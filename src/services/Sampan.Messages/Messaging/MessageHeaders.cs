@@ -30,6 +30,13 @@ internal static class MessageHeaders
     /// <summary>Whether the cluster reads and removes this header of a delayed message.</summary>
     public static bool IsOfDelay(string name) => name is "topic" or "delay" or "at" or "partition";
 
+    /// <summary>Returns the headers with which the cluster sends a message to a topic after a delay.</summary>
+    public static KeyValuePair<string, string>[] OfDelay(string topic, TimeSpan delay) =>
+    [
+        new("topic", topic),
+        new("delay", string.Create(CultureInfo.InvariantCulture, $"{(long)Math.Ceiling(delay.TotalMilliseconds)}ms")),
+    ];
+
     /// <summary>Returns the tenant of the sender; null if it had none.</summary>
     public static Tenants.Tenant? TenantOf(Message<byte[]?, byte[]?> message) =>
         Tenants.Tenant.Parse(Find(message, SagaCall.TenantHeaderName));

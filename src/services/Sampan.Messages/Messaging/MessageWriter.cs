@@ -24,6 +24,9 @@ internal sealed class MessageWriter(MessageFormat format, CurrentTenant tenants,
     // The class that transactions have sent with each name.
     private readonly ConcurrentDictionary<(string Topic, string Name), Type> _classes = [];
 
+    /// <summary>What a test keeps instead of sending it; null outside of tests.</summary>
+    public RecordedMessages? Recorded { get; init; }
+
     /// <summary>
     /// Adds a message to a transaction. Returns false if the calling task has outlived the transaction, and the
     /// transaction has committed.
@@ -31,11 +34,6 @@ internal sealed class MessageWriter(MessageFormat format, CurrentTenant tenants,
     public Task<bool> TryJoinAsync<T>(
         RunningTransaction transaction, string topic, T value, string? key, MessageOptions options)
     {
-        if (transaction is not PendingOutbox outbox)
-        {
-            return transaction.RefuseAsync();
-        }
-
         var message = Write(topic, value, key, options);
         if (message.TenantChoice == TenantChoice.Entered)
         {
@@ -44,7 +42,9 @@ internal sealed class MessageWriter(MessageFormat format, CurrentTenant tenants,
         }
 
         RequireOwnName(message.Topic, DerivedValues.ClassOf(value));
-        return outbox.TryAddAsync(message);
+        return transaction is KeyAttempt attempt
+            ? TryJoinAsync(attempt, message)
+            : ((PendingOutbox)transaction).TryAddAsync(message);
     }
 
     /// <summary>Returns the message, or throws an <see cref="ArgumentException"/> for a wrong argument.</summary>
@@ -98,6 +98,18 @@ internal sealed class MessageWriter(MessageFormat format, CurrentTenant tenants,
         return message;
 
         void Add(string name, string? text) => _ = text is not null && headers.TryAdd(name, text);
+    }
+
+    private Task<bool> TryJoinAsync(KeyAttempt attempt, OutgoingMessage message)
+    {
+        if (message.OwnId is not null && !attempt.TryClaimId(message.Topic, message.Id, message.Value))
+        {
+            throw OutgoingMessage.RefuseSharedId(message.Topic);
+        }
+
+        message.SetShard(shard: null);
+        var write = message.ToKeyWrite();
+        return Recorded is { } test ? attempt.TryAddAsync(() => test.Add([message])) : attempt.TryAddAsync(write);
     }
 
     private TenantChoice ChoiceOf(MessageOptions options)

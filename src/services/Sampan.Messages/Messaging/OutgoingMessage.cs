@@ -83,6 +83,11 @@ internal sealed class OutgoingMessage
         }
     }
 
+    /// <summary>Refuses two different messages with one ID, because an inbox would skip the second.</summary>
+    public static InvalidOperationException RefuseSharedId(string topic) => new(
+        $"The code has sent two different messages with the same Id to {topic}, so a handler would skip the second "
+        + "one. Give each message an Id of its own, or none.");
+
     /// <summary>Returns the start or the signal of a saga; null for a message.</summary>
     public SagaOrder? ReadOrder() => Saga?.Deserialize(SagaJson.Readable.SagaOrder);
 
@@ -127,6 +132,20 @@ internal sealed class OutgoingMessage
             var hash = SHA256.HashData(Encoding.UTF8.GetBytes($"{DerivedId}\n{shard}\n{tenant}"));
             Id = Convert.ToHexStringLower(hash.AsSpan(0, 16));
         }
+    }
+
+    /// <summary>Returns it as an operation of a write to the key-value store.</summary>
+    public KeyWrite ToKeyWrite()
+    {
+        List<KeyValuePair<string, string>> headers = [new(MessageHeaders.Id, Id), .. Headers];
+        if (Delay is { } delay)
+        {
+            headers.AddRange(MessageHeaders.OfDelay(Topic, delay));
+        }
+
+        var key = Key is null ? default(Bytes?) : Key;
+        var value = Value is null ? default(Bytes?) : Value;
+        return KeyWrite.Send(Delay is null ? Topic : TopicNames.Delayed, key, value, headers);
     }
 
     /// <summary>Returns it for the Kafka client.</summary>

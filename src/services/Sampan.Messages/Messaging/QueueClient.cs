@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using System.Diagnostics.Metrics;
-using System.Globalization;
 using System.Text.Json;
 using Confluent.Kafka;
 using Microsoft.Extensions.Configuration;
@@ -183,9 +182,11 @@ internal sealed class QueueClient : IDisposable
     private async Task SendLaterAsync(
         string topic, Message<byte[]?, byte[]?> message, TimeSpan delay, CancellationToken stop)
     {
-        var milliseconds = (long)Math.Ceiling(delay.TotalMilliseconds);
-        MessageHeaders.Add(message.Headers, "topic", topic);
-        MessageHeaders.Add(message.Headers, "delay", $"{milliseconds.ToString(CultureInfo.InvariantCulture)}ms");
+        foreach (var (name, value) in MessageHeaders.OfDelay(topic, delay))
+        {
+            MessageHeaders.Add(message.Headers, name, value);
+        }
+
         try
         {
             await _producer.SendAsync(TopicNames.Delayed, message, stop).ConfigureAwait(false);

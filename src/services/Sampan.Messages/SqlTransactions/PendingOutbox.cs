@@ -149,17 +149,13 @@ internal sealed class PendingOutbox(IServiceProvider services, SqlDialect dialec
         _messages.Add(message);
     }
 
-    // An inbox would skip the second of two different messages with one ID.
     private void RequireDistinctIds()
     {
         foreach (var same in _messages.Where(one => one.OwnId is not null).GroupBy(one => (one.Topic, one.Id)))
         {
             if (same.Any(one => !one.Value.AsSpan().SequenceEqual(same.First().Value)))
             {
-                throw new InvalidOperationException(
-                    $"The code has sent two different messages with the same Id to {same.Key.Topic}, so a handler "
-                    + "would "
-                    + "skip the second one. Give each message an Id of its own, or none.");
+                throw OutgoingMessage.RefuseSharedId(same.Key.Topic);
             }
         }
     }

@@ -24,6 +24,9 @@ internal sealed class KeyInbox(
     // The revision of the key for which the last transaction has skipped the work.
     private string? _duplicateOf;
 
+    /// <summary>The latest transaction of the call. If the call is done, this one has committed.</summary>
+    public KeyTransaction? LastTransaction { get; private set; }
+
     /// <summary>Returns how long an inbox remembers its calls, or throws if that time is not allowed.</summary>
     public static TimeSpan CheckRetention(TimeSpan time, string name) =>
         time >= KeepMin && time <= TimeSpan.FromDays(3650)
@@ -83,6 +86,7 @@ internal sealed class KeyInbox(
     // Returns null if the call needs another transaction.
     private async Task<SagaAnswer?> TryAsync(KeyTransaction keys)
     {
+        LastTransaction = keys;
         var found = await keys.GetAsync(KeyOf(call.Step)).ConfigureAwait(false);
         var (state, result) = Parse(found);
         if (state is not null && !_isRenewed && found?.ExpiresAt < _now + call.KeepKeys)

@@ -52,6 +52,9 @@ internal static partial class Log
     [LoggerMessage(20014, LogLevel.Error, "a transaction has committed for the saga {Saga} {Id}, but {Problem}")]
     public static partial void OrderRejected(ILogger logger, string saga, string id, string problem);
 
+    [LoggerMessage(20015, LogLevel.Warning, "the start or signal of a saga waits in {Key}: {Reason}")]
+    public static partial void OrderWaits(ILogger logger, string key, string reason);
+
     [LoggerMessage(20007, LogLevel.Warning, "the instances of the saga {Saga} are not known: {Reason}")]
     public static partial void TakeoverFailed(ILogger logger, string saga, string reason);
 }

@@ -11,6 +11,7 @@ internal sealed class KeyLoop(IServiceProvider services, KeyValueStore store, st
     : ITransactionLoop
 {
     private readonly CurrentTransaction _current = services.GetRequiredService<CurrentTransaction>();
+    private readonly KeyOrders _orders = services.GetRequiredService<KeyOrders>();
 
     /// <inheritdoc/>
     public IsolationLevel Resolve(IsolationLevel stated)
@@ -29,31 +30,38 @@ internal sealed class KeyLoop(IServiceProvider services, KeyValueStore store, st
     {
         Resolve(work.Isolation);
         await _current.RequireNoneAsync(AttemptPlan.Nested).ConfigureAwait(false);
-        List<RunningTransaction> attempts = [];
-        var isDone = false;
+        List<KeyAttempt> attempts = [];
+        KeyTransaction? committed = null;
         try
         {
-            var answer = work.Call is { } call
-                ? await new KeyInbox(call.WithInboxKeys(inboxPrefix, retention), store, AttemptAsync, stop)
-                    .ExecuteAsync(call.IsUndo).ConfigureAwait(false)
-                : await store.TransactAsync(AttemptAsync, cancellation: stop).ConfigureAwait(false);
-            isDone = answer.IsDone;
+            if (work.Call is not { } call)
+            {
+                var result = await store.TransactAsync(AttemptAsync, cancellation: stop).ConfigureAwait(false);
+                committed = attempts[^1].Keys;
+                return result;
+            }
+
+            // After a conflict with a copy of the call, the last transaction does not run the code.
+            var inbox = new KeyInbox(call.WithInboxKeys(inboxPrefix, retention), store, AttemptAsync, stop);
+            var answer = await inbox.ExecuteAsync(call.IsUndo).ConfigureAwait(false);
+            committed = answer.IsDone ? inbox.LastTransaction : null;
             return answer;
         }
         finally
         {
-            attempts.ForEach(attempt => attempt.End(hasCommitted: isDone && attempt == attempts[^1]));
+            attempts.ForEach(attempt => attempt.Finish(hasCommitted: attempt.Keys == committed));
         }
 
         Task<SagaAnswer> AttemptAsync(KeyTransaction keys)
         {
-            attempts.Add(new KeyAttempt());
-            return CallAsync(work, keys, attempts[^1]);
+            attempts.Add(new KeyAttempt(keys, _orders));
+            return CallAsync(work, attempts[^1]);
         }
     }
 
-    private async Task<SagaAnswer> CallAsync(UnitOfWork work, KeyTransaction keys, RunningTransaction attempt)
+    private async Task<SagaAnswer> CallAsync(UnitOfWork work, KeyAttempt attempt)
     {
+        var keys = attempt.Keys;
         _current.Enter(attempt);
         try
         {
@@ -65,11 +73,9 @@ internal sealed class KeyLoop(IServiceProvider services, KeyValueStore store, st
         }
         finally
         {
-            attempt.Close();
+            attempt.Seal();
         }
     }
-
-    private sealed class KeyAttempt : RunningTransaction;
 
     /// <summary>The scoped service from which the classes of an attempt get their transaction.</summary>
     internal sealed class Slot

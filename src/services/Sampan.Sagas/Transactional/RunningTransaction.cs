@@ -1,9 +1,6 @@
 namespace Sampan.Transactional;
 
-/// <summary>
-/// One attempt of transactional code, as senders and sagas see it. Only the transactions of SQL databases have an
-/// outbox. Any thread.
-/// </summary>
+/// <summary>One attempt of transactional code, as senders and sagas see it. Any thread.</summary>
 internal abstract class RunningTransaction
 {
     private readonly TaskCompletionSource _closed = new();
@@ -26,21 +23,7 @@ internal abstract class RunningTransaction
     /// Adds the start or the signal of a saga. Returns false if the calling task has outlived the transaction, and the
     /// transaction has committed. The caller then acts without it.
     /// </summary>
-    public virtual Task<bool> TryAddAsync(SagaOrder order) => RefuseAsync();
-
-    /// <summary>Like <see cref="TryAddAsync"/>, for something that this transaction cannot store.</summary>
-    public async Task<bool> RefuseAsync()
-    {
-        if (IsOpen)
-        {
-            throw new InvalidOperationException(
-                "A transaction of the key-value store has no outbox, so it cannot send messages or start sagas. Send "
-                + "them in a later step of the saga.");
-        }
-
-        await RequireCommitAsync().ConfigureAwait(false);
-        return false;
-    }
+    public abstract Task<bool> TryAddAsync(SagaOrder order);
 
     /// <summary>Waits for the outcome, and throws unless the transaction has committed.</summary>
     public async Task RequireCommitAsync()

@@ -48,7 +48,10 @@ internal sealed class RegionTimers(StoreHost host, RegionStore store, TimeSpan r
         {
             // The first write across regions can come while a member is down.
             Feature[] features =
-                [Feature.Transactions, Feature.IfPresent, Feature.SharedKeys, Feature.SharedNumbers, Feature.Ranges];
+            [
+                Feature.Transactions, Feature.IfPresent, Feature.SharedKeys, Feature.SharedNumbers, Feature.Ranges,
+                Feature.KeyMessages,
+            ];
             host.Jobs.Begin("ask for features", key: 0, ended => host.Features.PrepareAsync(members, ended, features));
         }
 

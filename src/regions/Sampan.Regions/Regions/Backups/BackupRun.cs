@@ -7,6 +7,7 @@ using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Placement;
 using Sampan.Placement.Queries;
+using Sampan.Placement.Rules;
 using Sampan.Regions.Machine.Backups;
 using Sampan.Regions.Machine.Format;
 using Sampan.Routing;
@@ -63,7 +64,9 @@ internal sealed class BackupRun(
         {
             // The thread that completed a read must be free for the next one.
             await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
-            foreach (var part in KeyExport.Encode(page.Found))
+
+            // The positions of waiting messages mean nothing in another cluster.
+            foreach (var part in KeyExport.Encode([.. page.Found.Where(found => !OutboxKeys.Contains(found.Key.Span))]))
             {
                 await send(part).ConfigureAwait(false);
                 renewedAt = await RenewAsync(regions, renewedAt).ConfigureAwait(false);

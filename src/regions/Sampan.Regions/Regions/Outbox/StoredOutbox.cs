@@ -3,6 +3,7 @@ using Sampan.Composition;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Placement;
 using Sampan.Placement.Rules;
+using Sampan.Regions.Machine.Moves;
 using Sampan.Regions.Machine.Outbox;
 using Sampan.Regions.Machine.State;
 using Sampan.Regions.Machine.Writes;
@@ -13,7 +14,6 @@ namespace Sampan.Regions.Outbox;
 /// <summary>The waiting messages, as their relay sees them. A failure is a <see cref="RaftException"/>.</summary>
 internal sealed class StoredOutbox(StoreHost host, TimeSpan requestTimeout)
 {
-    // The client draws random numbers, which a store that never sends a message should not.
     private readonly Lazy<KeyValueStore> _keys = new(() => new(
         new RegionDirectory(group => new RegionChannel(group, host), requestTimeout, host.Time)
         {

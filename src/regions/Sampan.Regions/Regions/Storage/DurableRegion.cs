@@ -27,6 +27,9 @@ internal sealed class DurableRegion : IDurableStateMachine
         (_report, _deadlines, _timeTicks) = (machine.Report, machine.Deadlines, machine.TimeTicks);
     }
 
+    /// <summary>Is called after commands that may have stored messages.</summary>
+    public Action? OnMessages { get; init; }
+
     /// <summary>The state, on the thread that applies commands.</summary>
     public RegionMachine Machine => _machine;
 
@@ -126,6 +129,7 @@ internal sealed class DurableRegion : IDurableStateMachine
     /// <inheritdoc/>
     public int Apply(ApplyContext context, ReadOnlySpan<Command> commands)
     {
+        var stored = _deadlines.StoredMessages;
         var applied = _machine.Apply(context, commands);
         lock (_gate)
         {
@@ -137,6 +141,11 @@ internal sealed class DurableRegion : IDurableStateMachine
 
             _written = _machine.WrittenIndex;
             (_report, _deadlines, _timeTicks) = (_machine.Report, _machine.Deadlines, _machine.TimeTicks);
+        }
+
+        if (_deadlines.StoredMessages != stored)
+        {
+            OnMessages?.Invoke();
         }
 
         return applied;

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Sampan.Composition;
 using Sampan.Engine;
 using Sampan.Io;
 using Sampan.Model;
@@ -29,9 +30,12 @@ internal sealed class DurableRegions : IStateMachineFactory
     /// <summary>Why the storage cannot be used, which stops each region on this store; null if it can.</summary>
     public string? Problem { get; init; }
 
+    /// <summary>Says when a region may have stored a message.</summary>
+    public ChangeSignal Sent { get; } = new();
+
     /// <inheritdoc/>
     public IStateMachine Create(GroupId group) => Problem is null
-        ? _regions[group] = new DurableRegion((RegionMachine)_machines.Create(group))
+        ? _regions[group] = new DurableRegion((RegionMachine)_machines.Create(group)) { OnMessages = Sent.Raise }
         : throw new NotSupportedException(Problem);
 
     /// <summary>The regions of this store, in any order.</summary>

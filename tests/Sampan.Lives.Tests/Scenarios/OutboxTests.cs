@@ -1,0 +1,235 @@
+using System.Text;
+using Sampan.Grpc;
+using Sampan.Health;
+using Sampan.Lives.Tests.Embedded;
+using Sampan.Lives.Tests.Loads;
+using Sampan.Lives.Tests.Machines;
+using Sampan.Lives.Tests.Members;
+using Sampan.MultiRaft.Abstractions;
+using Sampan.Placement;
+using Sampan.Placement.Rules;
+using Sampan.Regions.Machine.Outbox;
+using Sampan.Server.Queue;
+using static Sampan.KeyWrite;
+
+namespace Sampan.Lives.Tests.Scenarios;
+
+/// <summary>The messages of committed writes reach their topics once, whatever an operator does meanwhile.</summary>
+[Collection(Simulator.Shared)]
+[Trait("Level", "Slow")]
+public sealed class OutboxTests(Simulator simulator)
+{
+    [Fact]
+    public Task A_deleted_topic_keeps_its_rows_and_delays_no_other_topic() => simulator.RunAsync(world =>
+    {
+        var site = new Site(world);
+        var other = new Messages(world, site.Cluster, "u", partitions: 1);
+        site.Cluster.Do("create another topic", other.CreateAsync);
+        site.Write(Send("t", "k", "old"));
+        site.Await("old");
+        site.Cluster.Do("delete the topic", site.Topic.DeleteAsync);
+        Assert.Contains("the topic t does not exist", site.Refuse(Send("t", "k", "refused")), StringComparison.Ordinal);
+
+        // These writes were admitted before the deletion.
+        site.Plant("1", partition: 7);
+        site.Plant("2");
+        site.Write(Send("u", "k", "other"));
+
+        site.Await("other", other);
+        Assert.Contains("messages for t that", site.Cluster.AwaitProblem("outbox_blocked"), StringComparison.Ordinal);
+        Assert.Contains("\nsampan_outbox_blocked_topics 1\n", site.ReadMetrics(), StringComparison.Ordinal);
+        site.Cluster.Do("export", async member => Assert.Equal(0, await CountExportedAsync(member)));
+        site.Cluster.Do("create it again", site.Topic.CreateAsync);
+        site.Write(Send("t", "k", "3"));
+        site.Await("1 2 3");
+        site.Cluster.AwaitNoProblem();
+        Assert.Contains("\nsampan_outbox_messages_total 5\n", site.ReadMetrics(), StringComparison.Ordinal);
+    });
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public Task A_restore_stores_a_delivered_row_once(bool hasMessages) => simulator.RunAsync(world =>
+    {
+        var site = new Site(world);
+        site.Return(site.Write(Send("t", "k", "1")), "1", partition: 0);
+        var backup = site.Admin.Save(hasMessages);
+        site.Admin.StopAll();
+        Assert.True(site.Admin.TryRestore(backup));
+        site.Admin.Start(site.Cluster.Members);
+
+        site.Write(Send("t", "k", "2"));
+
+        site.Await("1 2");
+    });
+
+    [Fact]
+    public Task A_row_keeps_its_partition_when_partitions_are_added() => simulator.RunAsync(world =>
+    {
+        var site = new Site(world);
+        var wide = new Messages(world, site.Cluster, "t", partitions: 7);
+        site.Return(site.Write(Send("t", "k", "1")), "1", partition: 0);
+        site.Cluster.Do("add partitions", member => member.Core.Queue.AddPartitionsAsync("t", 7, false, default));
+
+        site.Cluster.Members[0].Restart();
+        site.Write(Send("t", "k", "2"));
+
+        site.Await("1 2", wide);
+        site.Cluster.Do("read", async member => Assert.Equal(0, (await wide.ListAsync(member))[1].Offset));
+    });
+
+    [Theory]
+    [InlineData("sampan-outbox/0000000000000000001")]
+    [InlineData("sampan-outbox/9000000000000000000")]
+    [InlineData("sampan-outbox/next")]
+    public Task A_wrong_record_harms_only_itself(string key) => simulator.RunAsync(world =>
+    {
+        var site = new Site(world);
+        site.Write(Put(key, key.EndsWith('1') ? "wrong" : (Bytes)Site.RowOf("forged", partition: null)));
+
+        site.Write(Send("t", "k", "1"));
+        site.Await("1");
+        site.Write(Send("t", "k", "2"));
+
+        site.Await("1 2");
+        Assert.Contains("is not the message", site.Cluster.AwaitProblem("outbox_blocked"), StringComparison.Ordinal);
+        site.Write(Delete(key));
+        site.Cluster.AwaitNoProblem();
+    });
+
+    [Fact]
+    public Task A_backlog_of_several_chunks_moves_and_is_sent_in_order() => simulator.RunAsync(world =>
+    {
+        var site = new Site(world);
+        site.Cluster.Do("delete the topic", site.Topic.DeleteAsync);
+        string[] values = [.. Enumerable.Range(1, 5).Select(i => $"{i}".PadRight(i == 3 ? 1_039_000 : 400_000, '.'))];
+        Array.ForEach(values, value => site.Plant(value));
+
+        site.Cluster.ChangeRegion(OutboxKeys.Prefix);
+        site.Cluster.Do("create it again", site.Topic.CreateAsync);
+
+        site.Await(string.Join(' ', values));
+    });
+
+    [Fact]
+    public Task A_write_is_refused_whole_if_its_message_is() => simulator.RunAsync(world =>
+    {
+        var site = new Site(world, members: 3);
+        site.Write(Put("a", "1"));
+        site.Cluster.ChangeRegion(OutboxKeys.Prefix);
+        var earlier = string.Join(',', Feature.All.Except([Feature.KeyMessages]).Select(feature => feature.Name));
+        site.Cluster.Do("hold", one => EtcdKeys.PutAsync(one, FeatureTable.HoldKey, Encoding.UTF8.GetBytes(earlier)));
+        Assert.Contains("messages that commit", site.Refuse(Send("t", "k", "1")), StringComparison.Ordinal);
+
+        var release = new Protocol.Etcd.DeleteRangeRequest { Key = EtcdKeys.KeyOf(FeatureTable.HoldKey) };
+        site.Cluster.Do("release", member => member.EtcdAsync<Protocol.Etcd.DeleteRangeResponse>(release));
+        site.Write(Send("t", "k", "2"));
+        site.Cluster.Do("create a small topic", member => member.Core.Queue.CreateTopicAsync(
+            "small", 1, [new("max.message.bytes", "2000")], isDryRun: false, default));
+
+        Assert.Contains("is 2000", site.Refuse(Send("small", "k", new byte[2000])), StringComparison.Ordinal);
+        Assert.Contains("the name of a topic", site.Refuse(Send("a b", "k", "1")), StringComparison.Ordinal);
+        site.Await("2");
+    });
+
+    [Fact]
+    public Task An_embedded_store_refuses_a_message() => simulator.RunAsync(world => KeyValueCluster.Run(
+        world,
+        stores: 1,
+        async cluster =>
+        {
+            var keys = cluster[1].KeyValues();
+
+            var refusal = await Assert.ThrowsAsync<RaftException>(() => keys.TransactAsync(async transaction =>
+            {
+                transaction.Put("a", $"{await transaction.CountAsync("a")}");
+                transaction.Send("t", "k", "1");
+            }));
+
+            Assert.Contains("has no message queue", refusal.Message, StringComparison.Ordinal);
+            Assert.Equal(RequestOutcome.NotApplied, refusal.Outcome);
+            Assert.Equal(0, await keys.CountAsync(string.Empty));
+        }));
+
+    private static async Task<int> CountExportedAsync(Clients member)
+    {
+        var count = 0;
+        await member.Core.Host.Find(RegionNumber.ToGroup(RegionNumber.First))!.ExportAsync(
+            member.Core.Host,
+            OutboxKeys.All.Start,
+            part => Task.FromResult(count += KeyExport.Decode(part).Keys.Count()),
+            default);
+        return count;
+    }
+
+    // A cluster with the topic t.
+    private sealed class Site
+    {
+        private readonly World _world;
+
+        public Site(World world, int members = 1)
+        {
+            _world = world;
+            Admin = new Administrator(world);
+            Cluster.Flags["defaults"] = "0.4";
+            Admin.Found(members);
+            Topic = new Messages(world, Cluster, "t", partitions: 1);
+            Cluster.Do("create a topic", Topic.CreateAsync);
+        }
+
+        public Administrator Admin { get; }
+
+        public Cluster Cluster => Admin.Cluster;
+
+        public Messages Topic { get; }
+
+        public static byte[] RowOf(string value, int? partition) =>
+        [
+            .. OutboxRow.Encode(DateTime.UnixEpoch.AddYears(99).Ticks, Send("t", "k", value).Operation.Operand.Span),
+            .. partition is { } number ? BitConverter.GetBytes(number) : [],
+        ];
+
+        public ulong Write(KeyWrite write)
+        {
+            var revision = 0UL;
+            Cluster.Do("write", async member => revision = (await member.Keys.WriteAsync(write)).Revision);
+            return revision;
+        }
+
+        // Returns the reason. The key of the write must not exist afterwards.
+        public string? Refuse(KeyWrite message)
+        {
+            var reason = Cluster.Members[0].Call(async member => await member.Keys.WriteAsync(Put("b", "1"), message));
+            Cluster.Do("read", async member => Assert.Null(await member.Keys.GetAsync("b")));
+            return reason;
+        }
+
+        // Stores the row of a write.
+        public void Plant(string value, int? partition = null) =>
+            Write(Put(OutboxKeys.Of(Write(Put("any", "1"))), RowOf(value, partition)));
+
+        // Leaves a row as a relay would that has crashed after its delivery.
+        public void Return(ulong position, string value, int partition)
+        {
+            Await(value);
+            _world.Pass(TimeSpan.FromSeconds(1));
+            Write(Put(OutboxKeys.Of(position), RowOf(value, partition)));
+        }
+
+        public void Await(string values, Messages? topic = null) => Cluster.Do("receive the messages", async member =>
+        {
+            var messages = await (topic ?? Topic).ListAsync(member);
+            var found = string.Join(' ', messages.Select(message => $"{new Bytes(message.Value!.Value)}"));
+            var isComplete = string.Equals(found, values, StringComparison.Ordinal);
+            RefusedException.Unless(isComplete, $"the topic has [{found[..Math.Min(found.Length, 50)]}]");
+        });
+
+        public string ReadMetrics()
+        {
+            var text = new MetricsText();
+            Cluster.Do("read the metrics", member =>
+                member.Member.Parts.OfType<QueuePart>().Single().WriteMetricsAsync(text, default));
+            return $"{text}";
+        }
+    }
+}
