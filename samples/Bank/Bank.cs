@@ -11,7 +11,7 @@ sealed class Bank(string name)
         builder.Logging.AddFilter("Microsoft.Hosting", LogLevel.Warning);
         builder.AddSampanServices(name);
         var bank = new Bank(name);
-        builder.Services.AddSingleton(bank);
+        builder.Services.AddSingleton(bank).AddMessageSender();
         builder.Services.AddTransactions(services => services.GetRequiredService<SampanClient>().KeyValues());
 
         var app = builder.Build();
@@ -25,9 +25,13 @@ sealed class Bank(string name)
         return app;
     }
 
-    // This write refuses its step if the account does not exist, or if the balance would become negative.
-    public KeyWrite Change(string account, long amount) =>
-        KeyWrite.Add(KeyOf(account), amount).IfPresent().IfAtLeast(-amount);
+    // The condition refuses the step if the account does not exist, or if the balance would become negative. The
+    // message is sent only if the balance changes.
+    public Task BookAsync(KeyTransaction keys, IOutbox outbox, string account, long amount)
+    {
+        keys.Write(KeyWrite.Add(KeyOf(account), amount).IfPresent().IfAtLeast(-amount));
+        return outbox.SendAsync("bookings", new Booking(account, amount), key: account);
+    }
 
     private static long? BalanceOf(KeyValue? account) =>
         account is null ? null : long.Parse(account.Value.ToString(), CultureInfo.InvariantCulture);
@@ -35,9 +39,12 @@ sealed class Bank(string name)
     private string KeyOf(string account) => $"{name}/account/{account}";
 }
 
+sealed record Booking(string Account, long Amount);
+
 // A saga can retry each call. Because of the attribute, the call still takes effect only once.
 [Transactional<KeyTransaction>]
-sealed class Withdraw(Bank bank, KeyTransaction keys, IConfiguration configuration) : IUndoableStep<Transfer>
+sealed class Withdraw(Bank bank, KeyTransaction keys, IOutbox outbox, IConfiguration configuration)
+    : IUndoableStep<Transfer>
 {
     public async Task<SagaAnswer> RunAsync(Transfer transfer, SagaCall call, CancellationToken stop)
     {
@@ -46,7 +53,7 @@ sealed class Withdraw(Bank bank, KeyTransaction keys, IConfiguration configurati
             return SagaAnswer.Refused($"the amount is {transfer.Amount}, but must be positive");
         }
 
-        keys.Write(bank.Change(transfer.From, -transfer.Amount));
+        await bank.BookAsync(keys, outbox, transfer.From, -transfer.Amount);
         return SagaAnswer.Done;
     }
 
@@ -57,17 +64,17 @@ sealed class Withdraw(Bank bank, KeyTransaction keys, IConfiguration configurati
             throw new InvalidOperationException("refunds are broken");
         }
 
-        keys.Write(bank.Change(transfer.From, transfer.Amount));
+        await bank.BookAsync(keys, outbox, transfer.From, transfer.Amount);
         return SagaAnswer.Done;
     }
 }
 
 [Transactional<KeyTransaction>]
-sealed class Deposit(Bank bank, KeyTransaction keys) : ISagaStep<Transfer>
+sealed class Deposit(Bank bank, KeyTransaction keys, IOutbox outbox) : ISagaStep<Transfer>
 {
     public async Task<SagaAnswer> RunAsync(Transfer transfer, SagaCall call, CancellationToken stop)
     {
-        keys.Write(bank.Change(transfer.To, transfer.Amount));
+        await bank.BookAsync(keys, outbox, transfer.To, transfer.Amount);
         return SagaAnswer.Done;
     }
 }

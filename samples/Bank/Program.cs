@@ -27,6 +27,7 @@ builder.Services.AddSaga<Transfer>("transfer", saga => saga
     .Post("withdraw", "http://bank-a/withdraw", undo: "http://bank-a/withdraw")
     .Post("deposit", "http://bank-b/deposit")
     .Send("transfers", key: transfer => transfer.From));
+builder.Services.AddMessageHandler<Booking, Statements>("bookings");
 if (isDemo)
 {
     builder.Services.AddHostedService<Demo>();
@@ -60,6 +61,15 @@ sealed class Receipts(ILogger<Receipts> log) : IMessageHandler<Transfer>
     public Task HandleAsync(ReceivedMessage<Transfer> message, CancellationToken stop)
     {
         log.LogInformation("{From} paid {Amount}", message.Value.From, message.Value.Amount);
+        return Task.CompletedTask;
+    }
+}
+
+sealed class Statements(ILogger<Statements> log) : IMessageHandler<Booking>
+{
+    public Task HandleAsync(ReceivedMessage<Booking> message, CancellationToken stop)
+    {
+        log.LogInformation("statement of {Account}: {Amount}", message.Value.Account, message.Value.Amount);
         return Task.CompletedTask;
     }
 }

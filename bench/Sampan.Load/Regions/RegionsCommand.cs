@@ -13,6 +13,7 @@ internal static class RegionsCommand
         ("transfers", Transfers.MeasureAsync),
         ("busy", BusyAccounts.MeasureAsync),
         ("ranges", RangeLoads.MeasureAsync),
+        ("orders", ShopOrders.MeasureAsync),
         ("placement", LargePlacement.MeasureAsync),
         ("kahuna", EmbeddedStores.MeasureAsync),
         ("large", LargeStore.MeasureAsync),

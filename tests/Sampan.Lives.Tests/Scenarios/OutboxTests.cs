@@ -102,7 +102,7 @@ public sealed class OutboxTests(Simulator simulator)
     {
         var site = new Site(world);
         site.Cluster.Do("delete the topic", site.Topic.DeleteAsync);
-        string[] values = [.. Enumerable.Range(1, 5).Select(i => $"{i}".PadRight(i == 3 ? 1_039_000 : 400_000, '.'))];
+        string[] values = [.. Enumerable.Range(1, 300).Select(i => $"{i}".PadRight(i % 50 == 0 ? 9000 : 0, '.'))];
         Array.ForEach(values, value => site.Plant(value));
 
         site.Cluster.ChangeRegion(OutboxKeys.Prefix);

@@ -27,6 +27,9 @@ public sealed class BankTests
         await TransferAsync("bob", -5, "withdraw: the amount is -5, but must be positive");
         Assert.Equal("""{"ann":999970,"bob":30,"total":1000000}""", await bank.GetAsync("/"));
         await Poll.UntilContainsAsync("ann paid 30", () => Task.FromResult(bank.Output));
+        await Poll.UntilContainsAsync("statement of ann: 30", () => Task.FromResult(bank.Output));
+        await Poll.UntilContainsAsync("statement of bob: 30", () => Task.FromResult(bank.Output));
+        Assert.DoesNotContain("statement of eve", bank.Output, StringComparison.Ordinal);
 
         async Task TransferAsync(string to, long amount, string outcome) => Assert.EndsWith(
             $"\"{outcome}\"}}",

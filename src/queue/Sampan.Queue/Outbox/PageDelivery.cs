@@ -86,14 +86,15 @@ internal sealed class PageDelivery(QueueStore queue, StoreHost host, StoredOutbo
         return true;
     }
 
-    // A command must not be larger than one with the largest batch.
-    private static IEnumerable<List<Routed>> Pack(List<Routed> messages)
+    // A single message fits into a command, because its write did.
+    private IEnumerable<List<Routed>> Pack(List<Routed> messages)
     {
+        var bytesMax = Math.Min(BatchWriter.MessageBytesMax, host.CommandBytesMax - (2 * OverheadBytes));
         List<Routed> packed = [];
         var bytes = 0;
         foreach (var one in messages)
         {
-            if (packed.Count > 0 && bytes + one.Message.SizeBytes > BatchWriter.MessageBytesMax)
+            if (packed.Count > 0 && bytes + one.Message.SizeBytes > bytesMax)
             {
                 yield return packed;
                 packed = [];

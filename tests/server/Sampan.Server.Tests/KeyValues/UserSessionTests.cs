@@ -54,6 +54,7 @@ public sealed class UserSessionTests : IDisposable
 
     [Fact]
     [Trait("Level", "Slow")]
+<<<<<<< HEAD
     public async Task Ranges_in_transactions_and_snapshots_need_the_rights_for_all_their_keys()
     {
         await using var store = await new TestStore(TestStore.OptionsOf(1, _folder)[0]).StartAsync();
@@ -78,6 +79,41 @@ public sealed class UserSessionTests : IDisposable
         Assert.Equal(2, await keys.CountAsync("bob/", ReadConsistency.Snapshot));
         Assert.Equal(2, await keys.TransactAsync(transaction => transaction.DeletePrefixAsync("bob/").AsTask()));
         Assert.Equal(1, await root.KeyValues().CountAsync(string.Empty));
+=======
+    public async Task Message_of_a_write_needs_the_right_for_its_topic()
+    {
+        await using var store = await new TestStore(TestStore.OptionsOf(1, _folder)[0]).StartAsync();
+        string[] rights =
+        [
+            "/sampan/messages/own", "/sampan/topics/own", "/sampan/messages/missing", "/sampan/messages/sampan.delayed",
+            "sampan-outbox/0000000000000000001",
+        ];
+        await AddUsersAsync(store, [.. rights.Select(key => (key, Permission.Types.Type.Write))]);
+        using var root = Connect(store, "root");
+        using var bob = Connect(store, "bob");
+        await TwoRegions.SplitAsync(root, "c");
+        await root.KeyValues().WriteAsync(KeyWrite.Send("foreign", "k", "1"));
+        var delayed = KeyWrite.Send("sampan.delayed", "k", "1", [new("topic", "foreign"), new("delay", "1h")]);
+        await root.KeyValues().WriteAsync(delayed);
+        (KeyWrite Write, string Reason)[] refused =
+        [
+            (KeyWrite.Send("foreign", "k", "1"), "the permission to write /sampan/messages/foreign"),
+            (KeyWrite.Send("missing", "k", "1"), "the cluster does not create it for this user"),
+            (delayed, "\"foreign\""),
+            (KeyWrite.Put(rights[^1], "forged"), "this needs the role root"),
+        ];
+
+        // The refusals can share a batch with this write.
+        var allowed = bob.KeyValues().WriteAsync(KeyWrite.Add("bob/n", 1), KeyWrite.Send("own", "k", "1")).AsTask();
+        await Task.WhenAll(refused.Select(async one => Assert.Contains(
+            one.Reason,
+            (await Assert.ThrowsAsync<RaftException>(
+                () => bob.KeyValues().WriteAsync(KeyWrite.Add("bob/n", 10), one.Write).AsTask())).Message,
+            StringComparison.Ordinal)));
+
+        await allowed;
+        Assert.Equal(1, await bob.KeyValues().AddAsync("bob/n", 0));
+>>>>>>> 74b4a6bb (Let the sample Bank send its bookings with their writes)
     }
 
     [Fact]
@@ -342,7 +378,8 @@ public sealed class UserSessionTests : IDisposable
 
         foreach (var (key, type) in ofBob)
         {
-            var permission = new Permission { PermType = type, Key = ByteString.CopyFromUtf8($"/sampan/kv/{key}") };
+            var path = key.StartsWith('/') ? key : $"/sampan/kv/{key}";
+            var permission = new Permission { PermType = type, Key = ByteString.CopyFromUtf8(path) };
             await store.CallAsync<AuthRoleGrantPermissionRequest, AuthRoleGrantPermissionResponse>(
                 new() { Name = "bob", Perm = permission });
         }

@@ -182,13 +182,13 @@ public sealed class SagaTests(Databases databases, SharedQueue queue) : IClassFi
         Assert.Equal(200, (await CallAsync(call, 80)).Status);
         Assert.Equal(422, (await CallAsync(Bank.NewCall(), 80)).Status);
         Assert.Equal("nothing to pay", (await CallAsync(Bank.NewCall(), -1)).Reason);
-        await Assert.ThrowsAsync<InvalidOperationException>(() => CallAsync(Bank.NewCall(), 13));
+        Assert.Equal(200, (await CallAsync(Bank.NewCall(), 13)).Status);
         await test.Services.GetRequiredService<Transactions<KeyTransaction>>()
             .RunAsync(async (KeyTransaction keys) => keys.Add(account, 1));
 
-        Assert.Equal(21, await client.KeyValues().AddAsync(account, 0));
+        Assert.Equal(8, await client.KeyValues().AddAsync(account, 0));
         Assert.NotNull(await client.KeyValues().GetAsync($"bank/inbox/withdraw/{call.Saga}"));
-        Assert.Empty(test.Sent<Order>("orders"));
+        Assert.Equal([80, 13], test.Sent<Order>("orders").Select(message => message.Value.Number));
 
         Task<SagaAnswer> CallAsync(SagaCall one, int amount) =>
             test.CallStepAsync<Order, KeyDebit>(new Order(account, amount), one);
@@ -233,11 +233,7 @@ public sealed class SagaTests(Databases databases, SharedQueue queue) : IClassFi
         public async Task<SagaAnswer> RunAsync(Order input, SagaCall call, CancellationToken stop)
         {
             keys.Write(KeyWrite.Add(input.Customer, -input.Number).IfAtLeast(input.Number));
-            if (input.Number == 13)
-            {
-                await sender.SendAsync("orders", input, key: null, stop);
-            }
-
+            await sender.SendAsync("orders", input, key: null, stop);
             return input.Number > 0 ? SagaAnswer.Done : SagaAnswer.Refused("nothing to pay");
         }
     }

@@ -14,6 +14,9 @@ namespace Sampan.Regions.Outbox;
 /// <summary>The waiting messages, as their relay sees them. A failure is a <see cref="RaftException"/>.</summary>
 internal sealed class StoredOutbox(StoreHost host, TimeSpan requestTimeout)
 {
+    // The operation that stores the partition of a row, with the share of a step.
+    private const int OperationBytesMax = 128;
+
     private readonly Lazy<KeyValueStore> _keys = new(() => new(
         new RegionDirectory(group => new RegionChannel(group, host), requestTimeout, host.Time)
         {
@@ -26,8 +29,9 @@ internal sealed class StoredOutbox(StoreHost host, TimeSpan requestTimeout)
     public async Task<Page> ReadAsync(ReadOnlyMemory<byte> start, CancellationToken cancellation)
     {
         var range = OutboxKeys.All.Within(KeyRange.From(start));
+        var keysMax = Math.Clamp(host.CommandBytesMax / OperationBytesMax, 1, RegionLimits.KeysMax);
         var (found, next) = await _keys.Value
-            .ReadPageAsync(range, RegionLimits.KeysMax, isBack: false, ReadConsistency.Linearizable, cancellation)
+            .ReadPageAsync(range, keysMax, isBack: false, ReadConsistency.Linearizable, cancellation)
             .ConfigureAwait(false);
         var page = new Page { Next = next };
         foreach (var pair in found)
