@@ -19,7 +19,7 @@ public sealed class UpgradeCommandTests : IDisposable
             + "rule-inheritance: allowed\ntopic-settings: allowed\ntopic-compaction: allowed\n"
             + "consumer-protocol: allowed\nkafka-listeners: allowed\ntransactions: allowed\nif-present: allowed\n"
             + "shared-keys: allowed\noffset-jumps: allowed\npartition-lives: allowed\n"
-            + "shared-numbers: allowed\nranges: allowed\n",
+            + "shared-numbers: allowed\nranges: allowed\nkey-messages: allowed\n",
             await RunAsync("upgrade hold"),
             Ordinal);
         Assert.StartsWith("New formats are not held back.", await RunAsync("upgrade finish"), Ordinal);

@@ -6,7 +6,7 @@ namespace Sampan.Lives.Tests.Loads;
 
 /// <summary>
 /// Counts the statements of each account in a key, and sends each statement with the write that counts it. So the
-/// messages of an account are exactly 1, 2, 3 and so on, up to its count (I-120).
+/// messages of an account are exactly 1, 2, 3 and so on, up to its count (I-108).
 /// </summary>
 internal sealed class Statements(World world, Cluster cluster) : Load
 {

@@ -101,6 +101,28 @@ public sealed class StoredFormatTests
         Assert.Equal(("3", 0L), (region.Get("f"), region.Machine.Deadlines.ViewTicks));
     }
 
+    [Fact]
+    public void A_snapshot_of_format_7_continues_with_its_refusal_and_its_messages()
+    {
+        var lines = Read("region-7-messages");
+        var region = new TestRegion(1) { TimeTicks = 2_000 };
+        using var snapshot = new MemorySnapshot(lines[0], index: 1);
+        region.Machine.Install(snapshot);
+
+        Assert.Equal(
+            ["ConditionFailed NotHere Done", ""],
+            lines[1..].Select(command => string.Join(
+                ' ', region.ApplyMove(command).Found.Select(one => TestRegion.Decode(one.Value.ToArray()).Status))));
+        Assert.Equal(
+            ["2 t k 1 name=text 5", "4 t k 2  ", "5 t k 3  "],
+            from found in region.Read(RegionFormat.Scan("s"u8, [], 9)).Found
+            let row = Outbox.OutboxRow.TryDecode(found.Key.Span, found.Revision, found.Value).GetValueOrDefault()
+            let headers = string.Concat(row.Message.Headers.Select(header => $"{header.Key}={header.Value}"))
+            select $"{row.Position} {row.Message.Topic} {TestRegion.Text(row.Message.Key ?? default)} "
+                + $"{TestRegion.Text(row.Message.Value ?? default)} {headers} {row.Partition}");
+        Assert.True(region.Machine.Deadlines is { SharesNumbers: true, HasMessages: true });
+    }
+
     /// <summary>A replica of an earlier release gives this result too.</summary>
     [Fact]
     public void Kind_12_cannot_carry_the_conditions_of_kind_14()

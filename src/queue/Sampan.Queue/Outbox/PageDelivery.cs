@@ -14,7 +14,7 @@ namespace Sampan.Queue.Outbox;
 
 /// <summary>Moves the rows of one page to their topics. Several members can do this at once.</summary>
 /// <remarks>
-/// Each message is stored once, and after the earlier messages of its partition (I-120):
+/// Each message is stored once, and after the earlier messages of its partition (I-108):
 /// <list type="number">
 /// <item>The caller passes the first rows that each topic still has, without a gap.</item>
 /// <item>A row stores its partition before it is delivered, and keeps it while the topic has that partition.</item>

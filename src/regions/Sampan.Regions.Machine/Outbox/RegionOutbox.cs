@@ -5,7 +5,7 @@ using Sampan.Regions.Machine.Writes;
 
 namespace Sampan.Regions.Machine.Outbox;
 
-/// <summary>Stores the messages of a write as rows, in the order of the commits (I-120).</summary>
+/// <summary>Stores the messages of a write as rows, in the order of the commits (I-108).</summary>
 internal sealed class RegionOutbox(RegionKeys keys, PendingChanges pending)
 {
     /// <summary>How many rows this replica has begun to store. A write that fails takes its rows back.</summary>

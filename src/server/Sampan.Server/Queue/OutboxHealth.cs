@@ -36,7 +36,7 @@ internal static class OutboxHealth
             Severity.Warning,
             "keys",
             $"A key below {OutboxKeys.Prefix} is not the message of a write, so it is never sent.",
-            $"Find it with `sampan kv list {OutboxKeys.Prefix}`, and delete it.")
+            $"Find it with `sampan kv scan {OutboxKeys.Prefix}`, and delete it.")
         : new(
             Code,
             Severity.Critical,
