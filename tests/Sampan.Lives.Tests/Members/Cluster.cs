@@ -170,7 +170,7 @@ internal sealed class Cluster
 
     private static bool IsPlacing(MemberCore core) => core.Host.StatusOf(RegionNumber.Placement)?.IsLeader == true;
 
-    private async Task ChangeRegionAsync(Clients member, Bytes chosen)
+    private static async Task ChangeRegionAsync(Clients member, Bytes chosen)
     {
         var key = chosen.ToArray();
         await member.Keys.GetAsync(key);

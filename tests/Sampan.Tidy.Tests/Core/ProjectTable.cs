@@ -107,14 +107,14 @@ internal static class ProjectTable
         },
         new("Placement", ProjectKind.Pure, ["Base", "Commands", "Model"])
         {
-            Friends = ["Cli", "KeyValues", "Lives.Tests", "Queue", "Regions", "Server"],
+            Friends = ["Cli", "KeyValues", "Lives.Tests", "Queue", "Regions", "Regions.Machine", "Server"],
         },
         new(
             "Regions.Machine",
             ProjectKind.Pure,
             ["Base", "Commands", "Engine", "Model", "MultiRaft.Abstractions", "Placement"])
         {
-            Friends = ["KeyValues", "Lives.Tests", "Regions", Workloads],
+            Friends = ["KeyValues", "Lives.Tests", "Queue", "Regions", Workloads],
         },
         new(
             "KeyValues",
@@ -124,7 +124,10 @@ internal static class ProjectTable
             Namespace = Embedded,
             MayLock = true,
             Friends =
-                ["Answers", "AspNetCore", "Cli", "Client", "Lives.Tests", "Regions", "Sagas", "Server", Workloads],
+            [
+                "Answers", "AspNetCore", "Cli", "Client", "Lives.Tests", "Messages", "Regions", "Sagas", "Server",
+                Workloads,
+            ],
         },
         new(
             "Embedding",
@@ -176,7 +179,7 @@ internal static class ProjectTable
             ProjectKind.Async,
             [
                 "Base", "Commands", "Embedding", "Io", "Model", "MultiRaft.Abstractions", "Placement", "Queue.Catalog",
-                "Queue.Machine", "Regions",
+                "Queue.Machine", "Regions", "Regions.Machine",
             ],
             FirstEventId: 22000)
         {
@@ -329,7 +332,11 @@ internal static class ProjectTable
             MayLock = true,
             MayInject = true,
         },
-        new("Sagas", ProjectKind.Async, ["Alarms", "Base", "Commands", "EtcdClient", "KeyValues"], FirstEventId: 20000)
+        new(
+            "Sagas",
+            ProjectKind.Async,
+            ["Alarms", "Base", "Commands", "EtcdClient", "KeyValues", "MultiRaft.Abstractions"],
+            FirstEventId: 20000)
         {
             Namespace = Embedded,
             IsWeb = true,

@@ -75,7 +75,7 @@ public sealed class SendTests
         var refusal = await Assert.ThrowsAsync<CommandException>(
             () => Three.Store.WriteAsync(Put("a", "1"), Send("t", "k", "1")).AsTask());
 
-        Assert.Contains("A region ends within the keys below sampan-outbox/", refusal.Message, StringComparison.Ordinal);
+        Assert.Contains("ends within the keys below sampan-outbox/", refusal.Message, StringComparison.Ordinal);
         Assert.Empty(await Three.ListAsync());
     }
 

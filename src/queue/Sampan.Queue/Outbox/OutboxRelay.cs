@@ -4,6 +4,7 @@ using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Placement.Rules;
 using Sampan.Queue.Hosting;
+using Sampan.Regions.Machine.Outbox;
 using Sampan.Regions.Outbox;
 
 namespace Sampan.Queue.Outbox;
@@ -43,7 +44,7 @@ internal sealed class OutboxRelay(QueueStore queue, StoreHost host)
             BeginRetry(term);
 
             // A row that is stored from now on changes this number, and triggers the next step.
-            var stored = queue.Regions.Machines.Find(term.Region)?.Deadlines.StoredMessages;
+            var stored = queue.Regions.Machines.Find(term.Leadership.Region)?.Deadlines.StoredMessages;
             var (skipped, mustRewind) = term.Held.TakeSkipped();
             if (mustRewind)
             {
@@ -87,8 +88,8 @@ internal sealed class OutboxRelay(QueueStore queue, StoreHost host)
             return _term = null;
         }
 
-        var isSame = _term?.Region == _region && _term.Number == status.Term && _term.Version == report.Version;
-        return _term = isSame ? _term : new Term(_region, status.Term, report.Version, new HeldTopics(queue.Time));
+        var leadership = new Leadership(_region, status.Term, report.Version);
+        return _term = _term?.Leadership == leadership ? _term : new Term(leadership, queue.Time);
 
         bool IsLed(GroupId region) => machines.Find(region)?.Report.Serves(OutboxKeys.Next.Span) == true
             && host.StatusOf(region) is { IsLeader: true, Failure: null };
@@ -133,13 +134,15 @@ internal sealed class OutboxRelay(QueueStore queue, StoreHost host)
         ReadOnlyMemory<byte> start, Predicate<string> includes, Action<string, string> fail, CancellationToken stopping)
     {
         StoredOutbox.Page page;
+        List<OutboxRow> rows;
         PageDelivery delivery;
         do
         {
             page = await _outbox.ReadAsync(start, stopping).ConfigureAwait(false);
+            rows = page.Rows.FindAll(row => includes(row.Message.Topic));
             delivery = new PageDelivery(queue, host, _outbox, stopping);
         }
-        while (!await delivery.TryRunAsync(page.Rows.FindAll(row => includes(row.Message.Topic))).ConfigureAwait(false));
+        while (!await delivery.TryRunAsync(rows).ConfigureAwait(false));
 
         Count(delivery.Delivered);
         foreach (var (topic, reason) in delivery.Failures)
@@ -163,9 +166,15 @@ internal sealed class OutboxRelay(QueueStore queue, StoreHost host)
         }
     }
 
+    private readonly record struct Leadership(GroupId Region, ulong Term, ulong Version);
+
     // Invariant: each row before End is deleted, or its topic is held.
-    private sealed record Term(GroupId Region, ulong Number, ulong Version, HeldTopics Held)
+    private sealed class Term(Leadership leadership, TimeProvider time)
     {
+        public Leadership Leadership => leadership;
+
+        public HeldTopics Held { get; } = new(time);
+
         // The key after the last row that was read. New rows follow it.
         public ReadOnlyMemory<byte> End { get; set; }
 

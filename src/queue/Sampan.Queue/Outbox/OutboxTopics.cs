@@ -31,7 +31,7 @@ internal sealed class OutboxTopics(QueueStore queue) : IOutboxTopics
             .With(message.Headers);
     }
 
-    /// <summary>Returns a topic to which a user may not send the messages of a command; null if there is none.</summary>
+    /// <summary>Returns a topic of a command to which a user may not send; null if there is none.</summary>
     public static string? FindDenied(ReadOnlyMemory<byte> command, KafkaRights rights) =>
         (SentMessages.Of(command) ?? []).SelectMany(message => (string?[])[message.Topic, FindDelayedTopic(message)])
         .OfType<string>().Distinct(StringComparer.Ordinal).Where(topic => !rights.MaySend(topic))
@@ -77,7 +77,10 @@ internal sealed class OutboxTopics(QueueStore queue) : IOutboxTopics
 
         if (FindProblem(messages, view) is { } problem)
         {
-            throw new RaftException(RaftErrorCode.InvalidRequest, RequestOutcome.NotApplied, problem) { IsFinal = true };
+            throw new RaftException(RaftErrorCode.InvalidRequest, RequestOutcome.NotApplied, problem)
+            {
+                IsFinal = true,
+            };
         }
     }
 

@@ -5,7 +5,7 @@ namespace Sampan.Placement.Rules;
 
 /// <summary>
 /// The keys that <see cref="PlacementRule.KeepTogether"/> keeps in one region: those with the same first parts, each of
-/// which ends with <c>/</c>. A key with fewer parts is a group of its own. The waiting messages of writes are one group.
+/// which ends with <c>/</c>. A key with fewer parts is a group of its own. The keys of the outbox are one group.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public static class KeyGroups

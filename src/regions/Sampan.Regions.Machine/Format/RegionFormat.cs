@@ -250,7 +250,7 @@ internal static class RegionFormat
 
     /// <summary>Whether a command can store more than before: it is no deletion.</summary>
     public static bool NeedsSpace(ReadOnlySpan<byte> command) => OperationsOf(command.ToArray())
-        ?.Exists(one => one.Kind is OperationKind.Put or OperationKind.Append or OperationKind.Add or OperationKind.Send)
+        ?.Exists(one => one.IsSend || one.Kind is OperationKind.Put or OperationKind.Append or OperationKind.Add)
         == true;
 
     /// <summary>Whether a command only sets the expiry times of keys that exist.</summary>

@@ -47,7 +47,7 @@ internal sealed class OutboxMessage(string topic, ReadOnlyMemory<byte>? key, Rea
         };
     }
 
-    /// <summary>Encodes the topic, flags (1), the key, the value, and a list of the headers' names and values.</summary>
+    /// <summary>Encodes the topic, flags (1), the key, the value, and the headers' names and values.</summary>
     public byte[] Encode()
     {
         var writer = new ByteWriter();

@@ -9,7 +9,7 @@ namespace Sampan.Regions.Machine.Transactions;
 /// <see cref="RowKind.Check"/> if it leaves the key as it is, <see cref="RowKind.Add"/> if it only adds to it, and
 /// otherwise <see cref="RowKind.Put"/>.
 /// </param>
-/// <param name="Number">The numbers with which the write has the same outcome; null if it needs this very value.</param>
+/// <param name="Number">The numbers that give the write the same outcome; null if it needs the exact value.</param>
 internal readonly record struct KeyNeed(RowKind Kind, Addition? Number = null)
 {
     /// <summary>The write needs the key for itself.</summary>

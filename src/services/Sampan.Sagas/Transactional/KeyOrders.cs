@@ -30,8 +30,8 @@ internal sealed class KeyOrders(IServiceProvider services, string inboxPrefix) :
     // Another environment can use the same keys.
     private readonly string? _root = services.GetService<EtcdSharedSession>()?.Connection.Root;
 
-    // Whether a commit has had orders. Until then, a user who may not scan their keys does not try again.
-    private volatile bool _hasCommitted;
+    // Completes with the first commit that has orders. Until then, a user who may not scan their keys does not retry.
+    private readonly TaskCompletionSource _used = new();
 
     /// <summary>What a test calls instead of storing an order; null outside of tests.</summary>
     public Action<SagaOrder>? Record { get; } = services.GetService<Recorder>()?.Add;
@@ -58,7 +58,7 @@ internal sealed class KeyOrders(IServiceProvider services, string inboxPrefix) :
     {
         if (keys.Count > 0)
         {
-            _hasCommitted = true;
+            _used.TrySetResult();
             _committed.Writer.TryWrite([.. keys.Distinct()]);
         }
     }
@@ -67,9 +67,8 @@ internal sealed class KeyOrders(IServiceProvider services, string inboxPrefix) :
     protected override Task ExecuteAsync(CancellationToken stoppingToken)
     {
         var sagas = _root is null ? [] : services.GetServices<SagaDefinition>();
-        return Task.WhenAll(
-            sagas.Select(saga => ScanAsync(saga.Name, stoppingToken))
-                .Append(ForEachAsync(_committed.Reader.ReadAllAsync(stoppingToken), stoppingToken)));
+        var workers = Enumerable.Range(0, ConcurrencyMax).Select(_ => FollowCommitsAsync(stoppingToken));
+        return Task.WhenAll(sagas.Select(saga => ScanAsync(saga.Name, stoppingToken)).Concat(workers));
     }
 
     private static string Escape(string? part) => Uri.EscapeDataString(part ?? string.Empty);
@@ -80,16 +79,16 @@ internal sealed class KeyOrders(IServiceProvider services, string inboxPrefix) :
     // No step or topic has this name, because their '@' would be escaped.
     private string PrefixOf(string saga) => $"{inboxPrefix}@sagas/{Escape(saga)}/{Escape(_root)}/";
 
-    private Task ForEachAsync(IAsyncEnumerable<Bytes[]> commits, CancellationToken stop) => Parallel.ForEachAsync(
-        commits,
-        new ParallelOptions { MaxDegreeOfParallelism = ConcurrencyMax, CancellationToken = stop },
-        async (keys, _) =>
+    private async Task FollowCommitsAsync(CancellationToken stop)
+    {
+        while (true)
         {
-            foreach (var key in keys)
+            foreach (var key in await _committed.Reader.ReadAsync(stop).ConfigureAwait(false))
             {
                 await TryExecuteAsync(key, stop).ConfigureAwait(false);
             }
-        });
+        }
+    }
 
     // An instance that runs has executed its own orders by the next scan.
     private async Task ScanAsync(string saga, CancellationToken stop)
@@ -99,7 +98,7 @@ internal sealed class KeyOrders(IServiceProvider services, string inboxPrefix) :
         using var timer = new PeriodicTimer(_interval, SampanSagaExtensions.TimeOf(services));
         while (await timer.WaitForNextTickAsync(stop).ConfigureAwait(false))
         {
-            if (isDenied && !_hasCommitted)
+            if (isDenied && !_used.Task.IsCompleted)
             {
                 continue;
             }
@@ -108,7 +107,7 @@ internal sealed class KeyOrders(IServiceProvider services, string inboxPrefix) :
             await scanning.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             var failure = scanning.Exception?.InnerException;
             isDenied = failure is RaftException { Code: RaftErrorCode.AccessDenied };
-            if (failure is not null && _hasCommitted)
+            if (failure is not null && _used.Task.IsCompleted)
             {
                 Running.Log.OrderWaits(_logger, PrefixOf(saga), PlainText.Line(failure.Message));
             }
@@ -118,7 +117,11 @@ internal sealed class KeyOrders(IServiceProvider services, string inboxPrefix) :
         {
             var found = await Store.ScanKeysAsync(PrefixOf(saga), cancellation: stop).ToListAsync(stop)
                 .ConfigureAwait(false);
-            await ForEachAsync(found.Where(seen.Contains).Chunk(1).ToAsyncEnumerable(), stop).ConfigureAwait(false);
+            foreach (var keys in found.Where(seen.Contains).Chunk(ConcurrencyMax))
+            {
+                await Task.WhenAll(keys.Select(key => TryExecuteAsync(key, stop))).ConfigureAwait(false);
+            }
+
             seen = [.. found];
         }
     }

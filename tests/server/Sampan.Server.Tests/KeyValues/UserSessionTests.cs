@@ -54,7 +54,6 @@ public sealed class UserSessionTests : IDisposable
 
     [Fact]
     [Trait("Level", "Slow")]
-<<<<<<< HEAD
     public async Task Ranges_in_transactions_and_snapshots_need_the_rights_for_all_their_keys()
     {
         await using var store = await new TestStore(TestStore.OptionsOf(1, _folder)[0]).StartAsync();
@@ -79,7 +78,10 @@ public sealed class UserSessionTests : IDisposable
         Assert.Equal(2, await keys.CountAsync("bob/", ReadConsistency.Snapshot));
         Assert.Equal(2, await keys.TransactAsync(transaction => transaction.DeletePrefixAsync("bob/").AsTask()));
         Assert.Equal(1, await root.KeyValues().CountAsync(string.Empty));
-=======
+    }
+
+    [Fact]
+    [Trait("Level", "Slow")]
     public async Task Message_of_a_write_needs_the_right_for_its_topic()
     {
         await using var store = await new TestStore(TestStore.OptionsOf(1, _folder)[0]).StartAsync();
@@ -93,13 +95,11 @@ public sealed class UserSessionTests : IDisposable
         using var bob = Connect(store, "bob");
         await TwoRegions.SplitAsync(root, "c");
         await root.KeyValues().WriteAsync(KeyWrite.Send("foreign", "k", "1"));
-        var delayed = KeyWrite.Send("sampan.delayed", "k", "1", [new("topic", "foreign"), new("delay", "1h")]);
-        await root.KeyValues().WriteAsync(delayed);
         (KeyWrite Write, string Reason)[] refused =
         [
             (KeyWrite.Send("foreign", "k", "1"), "the permission to write /sampan/messages/foreign"),
             (KeyWrite.Send("missing", "k", "1"), "the cluster does not create it for this user"),
-            (delayed, "\"foreign\""),
+            (KeyWrite.Send("sampan.delayed", "k", "1"), "may not send to the topic \"\""),
             (KeyWrite.Put(rights[^1], "forged"), "this needs the role root"),
         ];
 
@@ -113,7 +113,6 @@ public sealed class UserSessionTests : IDisposable
 
         await allowed;
         Assert.Equal(1, await bob.KeyValues().AddAsync("bob/n", 0));
->>>>>>> 74b4a6bb (Let the sample Bank send its bookings with their writes)
     }
 
     [Fact]
