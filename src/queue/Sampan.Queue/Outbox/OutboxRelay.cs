@@ -3,6 +3,7 @@ using Sampan.Composition;
 using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Placement.Rules;
+using Sampan.Queue.Catalog;
 using Sampan.Queue.Hosting;
 using Sampan.Regions.Machine.Outbox;
 using Sampan.Regions.Outbox;
@@ -139,7 +140,7 @@ internal sealed class OutboxRelay(QueueStore queue, StoreHost host)
         do
         {
             page = await _outbox.ReadAsync(start, stopping).ConfigureAwait(false);
-            rows = page.Rows.FindAll(row => includes(row.Message.Topic));
+            rows = page.Rows.FindAll(row => HasTopic(row) && includes(row.Message.Topic));
             delivery = new PageDelivery(queue, host, _outbox, stopping);
         }
         while (!await delivery.TryRunAsync(rows).ConfigureAwait(false));
@@ -150,12 +151,14 @@ internal sealed class OutboxRelay(QueueStore queue, StoreHost host)
             fail(topic, reason);
         }
 
-        if (page.WrongKey is { } key && includes(HeldTopics.WrongKeys))
+        if ((page.HasWrongKey || !page.Rows.TrueForAll(HasTopic)) && includes(HeldTopics.WrongKeys))
         {
-            fail(HeldTopics.WrongKeys, key);
+            fail(HeldTopics.WrongKeys, string.Empty);
         }
 
         return page;
+
+        static bool HasTopic(OutboxRow row) => Topic.FindNameProblem(row.Message.Topic) is null;
     }
 
     private long Count(int more)

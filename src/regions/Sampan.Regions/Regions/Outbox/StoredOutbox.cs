@@ -1,7 +1,6 @@
 using Sampan.Base;
 using Sampan.Composition;
 using Sampan.MultiRaft.Abstractions;
-using Sampan.Placement;
 using Sampan.Placement.Rules;
 using Sampan.Regions.Machine.Moves;
 using Sampan.Regions.Machine.Outbox;
@@ -42,7 +41,7 @@ internal sealed class StoredOutbox(StoreHost host, TimeSpan requestTimeout)
             }
             else
             {
-                page.WrongKey ??= KeyText.Of(pair.Key.Span);
+                page.HasWrongKey = true;
             }
         }
 
@@ -68,8 +67,8 @@ internal sealed class StoredOutbox(StoreHost host, TimeSpan requestTimeout)
         /// <summary>The rows, in their order.</summary>
         public List<OutboxRow> Rows { get; } = [];
 
-        /// <summary>The first key among them that is no row, for a message; null if there is none.</summary>
-        public string? WrongKey { get; set; }
+        /// <summary>Whether a key among them is no row.</summary>
+        public bool HasWrongKey { get; set; }
 
         /// <summary>Where the rest begins; null if there is none.</summary>
         public ReadOnlyMemory<byte>? Next { get; init; }
