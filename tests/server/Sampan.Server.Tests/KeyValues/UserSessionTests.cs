@@ -93,8 +93,8 @@ public sealed class UserSessionTests : IDisposable
         await AddUsersAsync(store, [.. rights.Select(key => (key, Permission.Types.Type.Write))]);
         using var root = Connect(store, "root");
         using var bob = Connect(store, "bob");
-        await TwoRegions.SplitAsync(root, "c");
         await root.KeyValues().WriteAsync(KeyWrite.Send("foreign", "k", "1"));
+        await TwoRegions.SplitAsync(root, "c");
         (KeyWrite Write, string Reason)[] refused =
         [
             (KeyWrite.Send("foreign", "k", "1"), "the permission to write /sampan/messages/foreign"),
