@@ -133,6 +133,21 @@ public sealed class OutboxTests(Simulator simulator)
     });
 
     [Fact]
+    public Task A_cluster_without_a_queue_names_the_missing_setting() => simulator.RunAsync(world =>
+    {
+        var node = new Cluster(world).CreateNode();
+        node.Flags.Remove("listen-kafka-address");
+        node.Flags.Remove("advertise-kafka-address");
+        Administrator.List([node], "new");
+        node.Start();
+        world.Repeat("write", () => node.Call(async member => await member.Keys.PutAsync("a", "1")));
+
+        var reason = node.Call(async member => await member.Keys.WriteAsync(Send("t", "k", "1")));
+
+        Assert.Contains("set listen-kafka-address", reason, StringComparison.Ordinal);
+    });
+
+    [Fact]
     public Task An_embedded_store_refuses_a_message() => simulator.RunAsync(world => KeyValueCluster.Run(
         world,
         stores: 1,

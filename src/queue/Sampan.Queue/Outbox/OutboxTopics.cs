@@ -66,8 +66,7 @@ internal sealed class OutboxTopics(QueueStore queue) : IOutboxTopics
             await Task.WhenAll(creations).WaitAsync(cancellation).ConfigureAwait(false);
 
             // This member may not know yet of a new topic or a higher limit.
-            await queue.EnsureAsync(cancellation).ConfigureAwait(false);
-            view = await queue.Catalog.ReadViewAsync(cancellation).ConfigureAwait(false);
+            view = await ReadViewAsync(cancellation).ConfigureAwait(false);
         }
         catch (RaftException failure) when (failure.Outcome == RequestOutcome.Unknown)
         {
@@ -120,10 +119,20 @@ internal sealed class OutboxTopics(QueueStore queue) : IOutboxTopics
             : $"the topic \"{Quote(name)}\" of a delayed message does not exist: create it first";
     }
 
+    // The caller retries the failure, because other members announce their addresses only when the catalog exists.
+    private async Task<CatalogView> ReadViewAsync(CancellationToken cancellation)
+    {
+        await queue.EnsureAsync(cancellation).ConfigureAwait(false);
+        var view = await queue.Catalog.ReadViewAsync(cancellation).ConfigureAwait(false);
+        return view.Members.Count > 0 ? view : throw new RaftException(
+            RaftErrorCode.NoLeader,
+            RequestOutcome.NotApplied,
+            "the write sends a message, but no member runs the message queue: set listen-kafka-address");
+    }
+
     private async Task CreateAsync(string name)
     {
-        await queue.EnsureAsync(CancellationToken.None).ConfigureAwait(false);
-        var view = await queue.Catalog.ReadViewAsync(CancellationToken.None).ConfigureAwait(false);
+        var view = await ReadViewAsync(CancellationToken.None).ConfigureAwait(false);
         var refused = await queue.Catalog.ReadRefusedTopicsAsync(CancellationToken.None).ConfigureAwait(false);
         if (view.FindTopic(name) is null && !refused.Contains(name, StringComparer.Ordinal))
         {

@@ -14,6 +14,7 @@ using Sampan.Server.KeyValues;
 using Sampan.Server.Options;
 using Sampan.Server.Tests.Health;
 using Sampan.TestClusters;
+using Sampan.TestSupport;
 using Sampan.Wire;
 
 namespace Sampan.Server.Tests.KeyValues;
@@ -84,7 +85,8 @@ public sealed class UserSessionTests : IDisposable
     [Trait("Level", "Slow")]
     public async Task Message_of_a_write_needs_the_right_for_its_topic()
     {
-        await using var store = await new TestStore(TestStore.OptionsOf(1, _folder)[0]).StartAsync();
+        var options = TestStore.OptionsOf(1, _folder, ("listen-kafka-address", $"127.0.0.1:{Ports.Take(1)[0]}"));
+        await using var store = await new TestStore(options[0]).StartAsync();
         string[] rights =
         [
             "/sampan/messages/own", "/sampan/topics/own", "/sampan/messages/missing", "/sampan/messages/sampan.delayed",
