@@ -6,6 +6,9 @@ namespace Sampan.Lives.Tests.Embedded;
 /// <summary>A journal on the simulated disk. Each commit replaces its only file.</summary>
 internal sealed class DiskJournal : Journal, IComparableState
 {
+    /// <summary>While this file exists, each start adds an entry, as a version with a bug would.</summary>
+    public const string BugPath = "/bug";
+
     private Dictionary<long, byte[]> _records = [];
     private IFileSystem? _files;
     private string _directory = string.Empty;
@@ -24,6 +27,11 @@ internal sealed class DiskJournal : Journal, IComparableState
             var stored = JsonSerializer.Deserialize<Stored>(bytes)!;
             Entries = stored.Entries;
             _records = stored.Records;
+        }
+
+        if (Files.FileExists(BugPath))
+        {
+            Entries.Add(0);
         }
     }
 

@@ -1,8 +1,9 @@
+using Sampan.Io;
 using Sampan.Lives.Tests.Machines;
 
 namespace Sampan.Lives.Tests.Embedded;
 
-/// <summary>A state on disk can be so large that its checkpoint takes minutes.</summary>
+/// <summary>A state on disk whose checkpoint takes minutes, or whose code changes after a crash.</summary>
 [Collection(Simulator.Shared)]
 public sealed class DiskTests(Simulator simulator)
 {
@@ -12,6 +13,29 @@ public sealed class DiskTests(Simulator simulator)
     [Fact]
     public Task A_new_member_waits_for_the_checkpoint_of_an_operator() =>
         simulator.RunAsync(world => Add(world, isUnderWay: true));
+
+    [Fact]
+    public Task A_replay_with_other_results_is_never_committed() => simulator.RunAsync(world =>
+    {
+        var application = Application.In(world);
+        application.Journals = IJournals.OnDisk;
+        var only = application.Add();
+        application.Release();
+        application.Start(only);
+        var receipts = application.Groups[1];
+        world.Repeat("write", () => only.Call(receipts.WriteAsync));
+        only.Kill(losesPower: false);
+
+        only.Computer.Files.Open(DiskJournal.BugPath, FileOpenMode.CreateNew).Dispose();
+        application.Start(only);
+        world.Pass(TimeSpan.FromSeconds(10));
+        Assert.Contains("other results", only.Call(receipts.ReadAsync), StringComparison.Ordinal);
+        only.Stop(isOrderly: true, losesPower: false);
+
+        only.Computer.Files.DeleteFile(DiskJournal.BugPath);
+        application.Start(only);
+        world.Repeat("read", () => only.Call(receipts.ReadAsync));
+    });
 
     private static void Add(World world, bool isUnderWay)
     {
