@@ -22,6 +22,19 @@ jobs:
       # As root, it installs the programs that some tests need.
       - run: sudo env "PATH=$PATH:$CONDA/bin" "DOTNET_ROOT=$DOTNET_ROOT" ./.ci/run
 
+  # It fails if NuGet has no data about vulnerabilities.
+  audit:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 15
+    steps:
+      - uses: actions/checkout@v7
+        with:
+          persist-credentials: false
+      - uses: actions/setup-dotnet@v6
+        with:
+          global-json-file: global.json
+      - run: ./eng/audit
+
   # What an IDE does: a build in Debug, and the quick level.
   debug:
     runs-on: ubuntu-24.04

@@ -62,6 +62,11 @@ public sealed class ClusterTrialTests(ITestOutputHelper output)
     public Task All_parts_survive_a_rolling_upgrade_from_version_0_2_and_a_rollback() =>
         UpgradeAsync(EarlierReleaseFactAttribute.Transactions);
 
+    [EarlierReleaseFact(EarlierReleaseFactAttribute.Latest)]
+    [Trait("Level", "Nightly"), Trait("Part", "upgrades")]
+    public Task All_parts_survive_a_rolling_upgrade_from_version_0_3_and_a_rollback() =>
+        UpgradeAsync(EarlierReleaseFactAttribute.Latest);
+
     private async Task UpgradeAsync(string commit)
     {
         var previous = EarlierReleaseFactAttribute.ProgramOf(commit);

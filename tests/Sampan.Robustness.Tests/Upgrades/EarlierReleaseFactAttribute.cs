@@ -10,7 +10,10 @@ namespace Sampan.Robustness.Tests.Upgrades;
 [AttributeUsage(AttributeTargets.Method)]
 public sealed class EarlierReleaseFactAttribute : FactAttribute, INeedsPrograms
 {
-    /// <summary>The commit of the previous release.</summary>
+    /// <summary>The commit of version 0.3.</summary>
+    public const string Latest = "07c1ce3b";
+
+    /// <summary>The commit of version 0.1, which has no transactions.</summary>
     public const string Previous = "0c042d7d";
 
     /// <summary>The commit of the release that has transactions, but not <c>IfPresent</c>.</summary>

@@ -1,5 +1,6 @@
 using Grpc.Core;
 using Grpc.Net.Client;
+using Sampan.Base;
 using Sampan.Robustness.Tests.Transactions;
 using Sampan.TestClusters;
 using Sampan.TestSupport.Processes;
@@ -81,10 +82,38 @@ public sealed class TransactionUpgradeTests(ITestOutputHelper output)
         Assert.Equal(["79", "20"], (await client.KeyValues().GetAsync(["ann", "zoe"])).Select(one => $"{one?.Value}"));
     }
 
-    private static async Task UpgradeAsync(MemberCluster cluster, int member)
+    [EarlierReleaseFact(EarlierReleaseFactAttribute.Latest)]
+    public async Task Transfers_continue_through_an_upgrade_from_version_0_3_its_rollback_and_its_finish()
+    {
+        var earlier = EarlierReleaseFactAttribute.ProgramOf(EarlierReleaseFactAttribute.Latest);
+        using var cluster = new MemberCluster(earlier, _ => ["--defaults=0.3"]);
+        await cluster.ReadyAsync(0, 1, 2);
+        using var client = TwoRegions.Connect(TransactionLoad.AddressesOf(cluster));
+        await Bank.OpenAsync(client.KeyValues());
+        var seeds = new Prng((ulong)RunSettings.Read("SAMPAN_SEED", 1));
+        await using var load = new TransactionLoad(cluster, seeds, Bank.UseAsync);
+
+        foreach (var program in (string[])[TestedProgram.Path, earlier, TestedProgram.Path])
+        {
+            for (var member = 0; member < 3; member++)
+            {
+                await load.ProgressAsync(calls: 300);
+                await UpgradeAsync(cluster, member, program);
+            }
+        }
+
+        var (code, said) = await cluster.RunAsync("upgrade", "finish");
+        Assert.True(code == 0, said);
+        await load.ProgressAsync(calls: 600);
+        await load.StopAsync();
+        await Bank.AuditAsync(client.KeyValues());
+        output.WriteLine($"{load}");
+    }
+
+    private static async Task UpgradeAsync(MemberCluster cluster, int member, string? program = null)
     {
         await cluster.StopAsync(member);
-        cluster.Members[member].Program = [TestedProgram.Path, "server"];
+        cluster.Members[member].Program = [program ?? TestedProgram.Path, "server"];
         cluster.Members[member].Start();
         await cluster.ReadyAsync(0, 1, 2);
     }

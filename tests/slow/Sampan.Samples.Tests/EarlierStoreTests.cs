@@ -34,11 +34,13 @@ public sealed class EarlierStoreTests : IDisposable
         Assert.Equal(expected[1], await AskAsync(Start(_source, 1), "add 14"));
     }
 
-    [Fact]
+    [Theory]
+    [InlineData("88a0e150")]
+    [InlineData("07c1ce3b")]
     [Trait("Level", "Nightly"), Trait("Part", "upgrades")]
-    public async Task Old_and_new_stores_have_equal_states_under_each_leader()
+    public async Task Old_and_new_stores_have_equal_states_under_each_leader(string commit)
     {
-        var old = await SamplePackages.BuildEarlierAsync("88a0e150", Project, _folder);
+        var old = await SamplePackages.BuildEarlierAsync(commit, Project, _folder);
         var addresses = Ports.Take(3).Select(port => $"127.0.0.1:{port}").ToArray();
         ChildProcess[] stores = [.. Enumerable.Range(1, 3).Select(id => Start(old, id, addresses))];
         (int, string)[] restarts =
@@ -48,9 +50,12 @@ public sealed class EarlierStoreTests : IDisposable
         foreach (var (id, project) in restarts)
         {
             await AskAsync(stores[id - 1], "snapshot");
+
+            // The store stops and starts while another one writes.
+            var writing = AskAsync(stores[id % 3], "add 1000");
             await StopAsync(stores[id - 1]);
-            await AskAsync(stores[id % 3], "add 10");
             stores[id - 1] = Start(project, id, addresses);
+            await writing;
             foreach (var leader in stores)
             {
                 await AskAsync(leader, "lead");
@@ -61,6 +66,8 @@ public sealed class EarlierStoreTests : IDisposable
             }
         }
 
+        var commands = restarts.Length * (1000 + (100 * stores.Length));
+        Assert.StartsWith($"= {commands} ", await AskAsync(stores[0], "show"), StringComparison.Ordinal);
         Assert.All(_started, store => Assert.DoesNotContain("group 1: ", store.Output, StringComparison.Ordinal));
     }
 
