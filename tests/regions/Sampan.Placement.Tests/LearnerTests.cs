@@ -24,6 +24,19 @@ public sealed class LearnerTests
         Assert.Empty(PlacementWarnings.Find(cluster.Overview));
     }
 
+    [Fact]
+    public void The_copy_of_a_learner_does_not_wait_longer_after_each_failure()
+    {
+        var cluster = Create("xxxy", "123", "");
+        for (var attempt = 0; attempt < 3; attempt++)
+        {
+            Assert.NotNull(cluster.Next());
+            cluster.Apply(new EndGoal(1, cluster.Placement.State.Regions[1].Goal?.Decision ?? 0, "it was refused"));
+            Assert.Null(cluster.Next());
+            cluster.Placement.Time += TimeSpan.FromMinutes(1);
+        }
+    }
+
     [Theory]
     [InlineData("x", 0, "", null)]
     [InlineData("x", 1, "y", "c")]

@@ -309,6 +309,12 @@ public sealed class ClusterOverview
     private TimeSpan DelayAfter(int failures, ReportedRegion region)
     {
         var delay = Options.RetryDelay * (1 << Math.Clamp(failures - 1, 0, 6));
+        if (region.HasContents && FindLearnerWithout(region, Rules.Find(region)) is not null)
+        {
+            // A second site cannot take over without this region.
+            delay = Options.RetryDelay;
+        }
+
         foreach (var voter in region.Voters)
         {
             if (Find(voter) is not { } store)
