@@ -86,8 +86,8 @@ internal sealed class RangeDivision(
                 ranges = ranges.SelectMany(range => Cut(range, KeyRange.Of(key.Span)));
             }
 
-            parts.AddRange(
-                ranges.Select(Fit).OfType<KeyRange>().Select(one => new WritePart([position], [narrow(position, one)])));
+            var pieces = ranges.Select(Fit).OfType<KeyRange>();
+            parts.AddRange(pieces.Select(piece => new WritePart([position], [narrow(position, piece)])));
         }
 
         return parts;
