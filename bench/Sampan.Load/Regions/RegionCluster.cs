@@ -93,14 +93,18 @@ internal sealed class RegionCluster : IDisposable
     /// <param name="run">The run.</param>
     /// <param name="isPaused">Whether regions change only on request.</param>
     /// <param name="memoryBytes">The memory that each member may use; 0 for all.</param>
-    public static async Task<RegionCluster> StartAsync(RegionRun run, bool isPaused, long memoryBytes = 0)
+    /// <param name="topic">A topic to create; null for a cluster without a queue.</param>
+    public static async Task<RegionCluster> StartAsync(
+        RegionRun run, bool isPaused, long memoryBytes = 0, string? topic = null)
     {
-        var cluster = new RegionCluster(run, memoryBytes, hasQueue: false);
+        var cluster = new RegionCluster(run, memoryBytes, hasQueue: topic is not null);
         try
         {
             await cluster._servers.StartAsync(run.Cancellation);
             await cluster.WaitAsync(async () => (await cluster.ReadStoresAsync()).Count == Members
                 && (await cluster.ReadRegionsAsync()).Count > 0);
+            await cluster.WaitAsync(async () => topic is null
+                || (await cluster.Store.WriteAsync(KeyWrite.Send(topic, key: null, "first"))).Succeeded);
             var until = isPaused ? run.Time.GetUtcNow().AddDays(1) : default(DateTimeOffset?);
             await cluster._placement.ProposeAsync(new PauseDecisions(until), run.Cancellation);
             return cluster;

@@ -14,7 +14,7 @@ internal sealed class ShopOrders(RegionRun run, RegionCluster cluster, KeyValueS
     /// <summary>Returns the ratios. Each order must get the right answer.</summary>
     public static async Task<IReadOnlyList<Figure>> MeasureAsync(RegionRun run)
     {
-        using var cluster = await RegionCluster.StartAsync(run, isPaused: true);
+        using var cluster = await RegionCluster.StartAsync(run, isPaused: true, topic: "orders");
         using SampanClient first = RegionCluster.Connect(), second = RegionCluster.Connect();
         var shop = new ShopOrders(run, cluster, [cluster.Store, first.KeyValues(), second.KeyValues()]);
         byte[][] starts = [[.. "account/"u8], [.. "order/"u8], [.. "product/"u8]];
