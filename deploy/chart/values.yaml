@@ -39,6 +39,7 @@ resources:
 
 # Further server settings (docs/reference/settings.md), such as `enable-ui: true`.
 settings:
+  # A new version of the chart does not change this value. For a new cluster, set it to "0.4".
   defaults: "0.3"
 
 # TLS for clients and between members. By default, the chart creates a CA and a certificate for ten years.
