@@ -21,8 +21,8 @@ public sealed partial class KeyTransaction
     /// <remarks>
     /// The result includes the writes that this transaction has made before the scan began. If another caller adds,
     /// changes or deletes a key in the part of the range that the function has consumed, the function runs again. A
-    /// transaction can scan and count 10,000 keys in all; beyond that, an <see cref="InvalidOperationException"/> is
-    /// thrown.
+    /// transaction can scan and count 10,000 different keys; beyond that, an <see cref="InvalidOperationException"/>
+    /// is thrown.
     /// </remarks>
     /// <param name="from">The first key; empty for the first one of the store.</param>
     /// <param name="to">The key after the last one; empty for all that follow.</param>
@@ -58,7 +58,10 @@ public sealed partial class KeyTransaction
     /// </remarks>
     public ValueTask<long> DeleteRangeAsync(Bytes from, Bytes to) => ReadAsync(async () =>
     {
-        var keys = await ScanAsync(from, to, RegionQueryKind.ScanKeys).ToListAsync().ConfigureAwait(false);
+        var scan = KeyScan.Of(from, to, RegionQueryKind.ScanKeys);
+        var keys = await DeletedRanges.Of(scan.Range.Copy()).ToAsyncEnumerable()
+            .SelectMany(part => ScanAsync(scan with { Range = part }, isOfStore: false))
+            .ToListAsync().ConfigureAwait(false);
         keys.ForEach(found => Delete(found.Key));
         return (long)keys.Count;
     });
@@ -86,7 +89,9 @@ public sealed partial class KeyTransaction
         var isProtected = true;
         await foreach (var (committed, ofKey) in changes.MergeAsync(stored).ConfigureAwait(false))
         {
-            if (isProtected && committed.Revision > 0 && !TryCountKey())
+            // Without a copy, the key would keep all values of its page in memory.
+            var key = committed.Key.ToArray();
+            if (isProtected && committed.Revision > 0 && !TryCountKey(key))
             {
                 _store.Usage.OnUnprotectedScan(scan.Range.Start.Span, "it scans more than 10,000 keys", isOfStore);
                 SetProtected(scanned, isProtected: false);
@@ -95,7 +100,7 @@ public sealed partial class KeyTransaction
 
             if (isProtected)
             {
-                scanned.Reach(committed.Key, committed.Revision);
+                scanned.Reach(key, committed.Revision);
             }
 
             if ((ofKey is null ? committed : changes.Apply(committed, ofKey)) is { } found)
@@ -112,18 +117,20 @@ public sealed partial class KeyTransaction
     {
         lock (_gate)
         {
-            return [.. _scans.Select(scan => scan.ToCheck()).OfType<RangeCheck>()];
+            return RangeCheck.Join(_scans.Select(scan => scan.ToCheck()).OfType<RangeCheck>());
         }
     }
 
     private IAsyncEnumerable<FoundKey> ScanAsync(Bytes from, Bytes to, RegionQueryKind kind) =>
         ScanAsync(KeyScan.Of(from, to, kind), isOfStore: false);
 
-    private bool TryCountKey()
+    private bool TryCountKey(Bytes key)
     {
         lock (_gate)
         {
-            return _hasEnded || ++_scannedKeys <= ScannedKeysMax;
+            _scannedKeys ??= [];
+            return _hasEnded || (_scannedKeys.Count < ScannedKeysMax && _scannedKeys.Add(key))
+                || _scannedKeys.Contains(key);
         }
     }
 

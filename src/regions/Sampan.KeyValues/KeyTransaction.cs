@@ -23,7 +23,7 @@ public sealed partial class KeyTransaction
     // The transaction whose function has begun this one, and so depends on its reads.
     private KeyTransaction? _outer;
     private int _written;
-    private int _scannedKeys;
+    private HashSet<Bytes>? _scannedKeys;
     private int _reading;
     private bool _hasEnded;
 

@@ -286,12 +286,23 @@ public sealed class KeyValueStore
             [.. HeldLocks.Keys.Where(key => range.Contains(key.Span)).Select(key => KeyWrite.Delete(key).Operation)]);
         using var span = StartSpan("kv delete range");
         var deleted = 0L;
-        var isEmpty = !to.IsEmpty && from.Span.SequenceCompareTo(to.Span) >= 0;
-        for (ReadOnlyMemory<byte>? next = from.Memory; !isEmpty && next is { } start;)
+        foreach (var part in DeletedRanges.Of(range))
+        {
+            deleted += await DeletePagesAsync(part, cancellation).ConfigureAwait(false);
+        }
+
+        span?.SetStatus(ActivityStatusCode.Unset);
+        return deleted;
+    }
+
+    private async ValueTask<long> DeletePagesAsync(Base.KeyRange range, CancellationToken cancellation)
+    {
+        var deleted = 0L;
+        for (ReadOnlyMemory<byte>? next = range.Start; next is { } start;)
         {
             // A page belongs to one region, and so do its keys, unless they move meanwhile. It has fewer keys than a
             // write can delete, so a write reaches its limit only if other callers have added keys.
-            var left = to.IsEmpty ? Base.KeyRange.From(start) : Base.KeyRange.Between(start, to.Memory);
+            var left = range.Within(Base.KeyRange.From(start));
             var page = await ReadPageAsync(
                 new(left, RegionQueryKind.Scan), RegionLimits.KeysMax - 1, ReadConsistency.Linearizable, cancellation)
                 .ConfigureAwait(false);
@@ -316,7 +327,6 @@ public sealed class KeyValueStore
             next = page.Next;
         }
 
-        span?.SetStatus(ActivityStatusCode.Unset);
         return deleted;
     }
 

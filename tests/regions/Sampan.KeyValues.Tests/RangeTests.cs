@@ -47,6 +47,63 @@ public sealed class RangeTests
         Assert.Equal(expected, runs);
     }
 
+    [Theory]
+    [InlineData("put a", 1)]
+    [InlineData("put b", 2)]
+    [InlineData("delete j", 2)]
+    [InlineData("put q", 2)]
+    [InlineData("put r", 1)]
+    [InlineData("put z", 2)]
+    public async Task Scans_that_overlap_depend_on_their_union(string change, int expected)
+    {
+        await Three.Store.WriteAsync(Put("c", "1"), Put("j", "1"), Put("p", "1"), Put("u", "1"));
+        (string From, string To)[] ranges = [("i", "r"), ("u", ""), ("b", "k"), ("c", "d"), ("s", "v")];
+
+        var runs = await CountRunsAsync(
+            one => Task.WhenAll(ranges.Select(range => one.CountAsync(range.From, range.To).AsTask())), change);
+
+        Assert.Equal(expected, runs);
+    }
+
+    [Theory]
+    [InlineData("b", "x", "b", "x")]
+    [InlineData("b", "k", "i", "x")]
+    [InlineData("i", "x", "b", "k")]
+    public async Task Scans_that_disagree_make_the_function_run_again(string from, string to, string next, string end)
+    {
+        var runs = 0;
+
+        var running = Three.Store.TransactAsync(async transaction =>
+        {
+            var before = await transaction.CountAsync(from, to);
+            if (++runs == 1)
+            {
+                await Three.NewStore().PutAsync("j", "1");
+            }
+
+            return (before, await transaction.CountAsync(next, end));
+        });
+        Three.Step(10);
+
+        Assert.Equal((1, 1), await running);
+    }
+
+    [Fact]
+    public async Task Key_counts_once_toward_the_limit_however_often_it_is_scanned()
+    {
+        await Three.Store.WriteAsync([.. Enumerable.Range(100, 400).Select(number => Put($"job/{number}", "1"))]);
+
+        await Three.Store.TransactAsync(async transaction =>
+        {
+            while (await transaction.CountAsync("job/") > 250)
+            {
+                transaction.Delete((await transaction.ScanAsync("job/").FirstAsync()).Key);
+            }
+        });
+
+        Assert.Equal(250, await Three.Store.CountAsync("job/"));
+    }
+
     [Fact]
     public async Task Scans_counts_and_deletions_agree_with_a_sorted_dictionary()
     {

@@ -67,6 +67,26 @@ public sealed class SendTests
         Assert.Equal(messages.Length > 0, await Three.Store.GetAsync("a") is not null);
     }
 
+    [Theory]
+    [InlineData(false, "s", "t", 2, "t:k:1")]
+    [InlineData(false, "", "", 3, "t:k:1")]
+    [InlineData(false, "s", "sampan-outbox/9", 1, "t:k:1")]
+    [InlineData(false, "sampan-outbox/", "sampan-outbox0", 1, "")]
+    [InlineData(true, "s", "t", 2, "t:k:1")]
+    [InlineData(true, "", "", 3, "t:k:1")]
+    [InlineData(true, "sampan-outbox/", "sampan-outbox0", 1, "")]
+    public async Task Only_a_range_that_begins_among_the_rows_deletes_them(
+        bool isInTransaction, string from, string to, long count, string messages)
+    {
+        await Three.Store.WriteAsync(Put("a", "1"), Put("sales", "1"), Put("scores", "1"), Send("t", "k", "1"));
+
+        var deleted = isInTransaction
+            ? await Three.Store.TransactAsync(transaction => transaction.DeleteRangeAsync(from, to).AsTask())
+            : await Three.Store.DeleteRangeAsync(from, to);
+
+        Assert.Equal((count, messages), (deleted, await ListAsync()));
+    }
+
     [Fact]
     public async Task A_region_refuses_a_message_whose_row_it_would_not_own()
     {

@@ -82,7 +82,9 @@ public sealed class UsageTests
         {
             for (var i = 0; i < (cause is "scans" ? 1024 : 1); i++)
             {
-                Assert.Equal(keys, await (isOfStore ? store.CountAsync("loan/") : transaction.CountAsync("loan/")));
+                // Scans that overlap would count as one.
+                var from = i == 0 ? "loan/" : $"other/{i}/";
+                Assert.Equal(keys, await (isOfStore ? store.CountAsync(from) : transaction.CountAsync(from)));
             }
 
             transaction.Add("runs", 1);

@@ -17,17 +17,18 @@ internal sealed class ScannedRange(KeyScan scan, bool isOfStore)
     private ReadOnlyMemory<byte>? _last;
     private bool _isComplete;
 
-    /// <summary>The function gets or passes a key. Its revision is 0 if only the transaction has written it.</summary>
+    /// <summary>
+    /// The function gets or passes a key, whose bytes never change. Its revision is 0 if only the transaction has
+    /// written it.
+    /// </summary>
     public void Reach(ReadOnlyMemory<byte> key, ulong revision)
     {
-        // Without a copy, the key would keep all values of its page in memory.
-        var copy = key.ToArray();
         lock (_gate)
         {
-            _last = copy;
+            _last = key;
             if (revision > 0)
             {
-                _keys.Add(new KeyRevision(copy, revision));
+                _keys.Add(new KeyRevision(key, revision));
             }
         }
     }
