@@ -152,7 +152,7 @@ public sealed class KeyValueTests : IDisposable
     [Theory]
     [InlineData(null, 2)]
     [InlineData("0.3", 0)]
-    public async Task The_defaults_decide_on_a_count_in_a_transaction(string? defaults, int warnings)
+    public async Task The_defaults_decide_on_a_count_beyond_the_limit_of_a_transaction(string? defaults, int warnings)
     {
         using var lines = new LogLines();
         await using var host = await StoreHost.StartAsync(
@@ -170,6 +170,10 @@ public sealed class KeyValueTests : IDisposable
             options.Addresses = [host.Address];
         }).BuildServiceProvider();
         var embedded = host.Services.GetRequiredService<KeyValueStore>();
+        foreach (var numbers in Enumerable.Range(0, 10_001).Chunk(100))
+        {
+            await embedded.WriteAsync([.. numbers.Select(number => KeyWrite.Put($"a{number}", "value"))]);
+        }
 
         foreach (var store in (KeyValueStore[])[embedded, remote.GetRequiredService<SampanClient>().KeyValues()])
         {
@@ -179,6 +183,6 @@ public sealed class KeyValueTests : IDisposable
 
         Assert.Equal(defaults is not null, embedded == host.Services.GetRequiredService<SampanStore>().KeyValues());
         await Poll.UntilAsync(
-            () => lines.All.Count(line => line.Contains("scans or counts", StringComparison.Ordinal)) == warnings);
+            () => lines.All.Count(line => line.Contains("keys that it scans", StringComparison.Ordinal)) == warnings);
     }
 }

@@ -88,7 +88,8 @@ public sealed class AlarmTests : IDisposable
         await using var store = new TestStore(options);
         var failure = await Assert.ThrowsAsync<ServerFailedException>(store.StartAsync);
         Assert.Equal(
-            $"--alarm-file is '{path}': ops.type must be dingtalk, wecom, feishu, slack or webhook.", failure.Message);
+            $"--alarm-file is '{path}': ops.type must be dingtalk, wecom, feishu, slack, alertmanager or webhook.",
+            failure.Message);
         Assert.False(Directory.Exists(options.DataPath));
     }
 

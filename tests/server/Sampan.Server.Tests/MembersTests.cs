@@ -41,7 +41,7 @@ public sealed class MembersTests : IDisposable
             Assert.Equal("value", await second.GetAsync("key"));
             await VotersAsync(first, 2);
             await first.Lines.WhenAsync(" added the member ");
-            await AssertRefusedAsync(joining, "is in use by a running store");
+            await AssertRefusedAsync(joining, "is in use by another process");
         }
 
         // The first member is one of two now, so it needs the other one.

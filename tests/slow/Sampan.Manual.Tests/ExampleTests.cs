@@ -74,7 +74,7 @@ public sealed partial class ExampleTests
         var example = Parse(
             new string('\n', linesBefore) + (Method().IsMatch(code) ? $"class Owner {{ {code} }}" : code), name);
         SyntaxTree[] context = !code.Contains(".CreateBuilder(args)", StringComparison.Ordinal) ? _application
-            : code.Contains(".AddSampan()", StringComparison.Ordinal) ? [_embeddedUsings]
+            : code.Contains(".AddSampan(", StringComparison.Ordinal) ? [_embeddedUsings]
             : [];
         return [.. _empty.AddSyntaxTrees([example, .. context]).GetSemanticModel(example).GetDiagnostics()];
     }
