@@ -8,7 +8,6 @@ public sealed class Ledger : IComparableState
     private readonly Dictionary<string, SqliteCommand> _prepared = [];
     private SqliteConnection? _db;
     private SqliteTransaction? _transaction;
-    private string _directory = "";
 
     public long BalanceOf(string name) => Run("SELECT balance FROM accounts WHERE name = $1", name) as long? ?? 0;
 
@@ -23,8 +22,7 @@ public sealed class Ledger : IComparableState
 
     public void Open(DurableStateContext context)
     {
-        _directory = context.Directory;
-        _db = Connect(_directory);
+        _db = Connect(context.Directory);
         Run("""
             PRAGMA journal_mode = WAL; PRAGMA synchronous = FULL;
             CREATE TABLE IF NOT EXISTS sampan (key INTEGER PRIMARY KEY, value BLOB);
@@ -82,12 +80,12 @@ public sealed class Ledger : IComparableState
     // A second connection keeps seeing the data of its first read.
     private SqliteTransaction Freeze()
     {
-        var frozen = Connect(_directory).BeginTransaction(deferred: true);
+        var frozen = Connect(Path.GetDirectoryName(_db?.DataSource)).BeginTransaction(deferred: true);
         _ = Rows(frozen, "SELECT 1 FROM sampan").Any();
         return frozen;
     }
 
-    private static SqliteConnection Connect(string directory)
+    private static SqliteConnection Connect(string? directory)
     {
         var file = new SqliteConnectionStringBuilder { DataSource = $"{directory}/ledger.db", Pooling = false };
         var connection = new SqliteConnection(file.ConnectionString);
