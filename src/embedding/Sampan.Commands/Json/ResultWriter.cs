@@ -30,6 +30,14 @@ internal sealed class ResultWriter(ValueWriter values)
             // The caller must not conclude that its command had no effect.
             Refuse(ResultKind.Unreadable, loss.Message);
         }
+        catch (Exception exception) when (UserCode.MayThrow(exception)
+            && values.Json.TryGetTypeInfo(typeof(TResult), out var type) && type.Converter is ISerializedType)
+        {
+            // Each serializer has its own exceptions. As with JSON, the command is applied and the group continues.
+            Refuse(
+                ResultKind.Unreadable,
+                $"the serializer cannot encode its result of type {typeof(TResult)}: {UserCode.Describe(exception)}");
+        }
         catch (Exception exception) when (exception is JsonException or NotSupportedException or ArgumentException
             or InvalidOperationException)
         {

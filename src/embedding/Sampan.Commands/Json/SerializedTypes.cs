@@ -13,17 +13,12 @@ namespace Sampan.Json;
 [RequiresDynamicCode("It creates a converter for each type.")]
 internal sealed class SerializedTypes(ICommandSerializer serializer) : IJsonTypeInfoResolver
 {
-    private interface IDescribed
-    {
-        JsonTypeInfo Describe(JsonSerializerOptions options);
-    }
-
     /// <inheritdoc/>
     public JsonTypeInfo? GetTypeInfo(Type type, JsonSerializerOptions options) =>
-        (Activator.CreateInstance(typeof(Converter<>).MakeGenericType(type), serializer) as IDescribed)
+        (Activator.CreateInstance(typeof(Converter<>).MakeGenericType(type), serializer) as ISerializedType)
             ?.Describe(options);
 
-    private sealed class Converter<T>(ICommandSerializer serializer) : JsonConverter<T>, IDescribed
+    private sealed class Converter<T>(ICommandSerializer serializer) : JsonConverter<T>, ISerializedType
     {
         public JsonTypeInfo Describe(JsonSerializerOptions options) =>
             JsonMetadataServices.CreateValueInfo<T>(options, this);

@@ -76,6 +76,9 @@ internal sealed class CommandShape
                 shape.Key = positionOf(info.KeyType);
                 shape.Element = positionOf(info.ElementType);
                 break;
+            case JsonTypeInfoKind.None when info.Converter is ISerializedType:
+                shape.Kind = TypeShape.Serialized;
+                break;
             case JsonTypeInfoKind.None when !TypeRules.IsOfNet(info.Converter.GetType()):
                 break;
             case JsonTypeInfoKind.None when info.Type.IsEnum:

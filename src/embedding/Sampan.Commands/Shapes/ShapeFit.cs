@@ -29,6 +29,14 @@ internal sealed class ShapeFit(StoredType type, ReadOnlyMemory<byte> json)
     public string? FindUnread(CommandShape other)
     {
         _other = other;
+        if (type.Shape.Root.Kind is TypeShape.Serialized || other.Root.Kind is TypeShape.Serialized)
+        {
+            // No version could apply a log that has both JSON and the bytes of a serializer.
+            return string.Equals(type.Shape.Root.Kind, other.Root.Kind, StringComparison.Ordinal)
+                ? null
+                : "the format of another serializer";
+        }
+
         try
         {
             var path = Visit(_root, type.Shape.Root, other.Root, "$") ?? (HasRemoved ? FindLost() : null);

@@ -11,6 +11,9 @@ internal sealed record TypeShape
     /// </summary>
     public const string Any = "any", Class = "class", List = "list", Map = "map", Enum = "enum";
 
+    /// <summary>The kind of a command that an <see cref="ICommandSerializer"/> encodes.</summary>
+    public const string Serialized = "serialized";
+
     /// <summary>One of the kinds above, or the name of a plain type of .NET, such as <c>Int32</c>.</summary>
     public string Kind { get; set; } = Any;
 

@@ -223,6 +223,47 @@ public sealed class DurableStateTests : IDisposable
         Assert.Throws<InvalidOperationException>(() => new CommandSet<Counter>(serializer));
     }
 
+    [Fact]
+    public async Task A_result_that_the_serializer_refuses_fails_only_its_call()
+    {
+        var commands = new CommandSet<Stock>(new Reversed { Refused = 13 }).Command<Stock.Add>("add");
+        await using var store = await StartAsync(groups => groups.AddGroup(1, commands));
+        var stock = store.Group<Stock>();
+        var failure = await Assert.ThrowsAsync<InvalidOperationException>(
+            () => stock.ProposeAsync(new Stock.Add("a", 13)).AsTask());
+        Assert.Equal(
+            "The request succeeded, but the serializer cannot encode its result of type System.Int64: no formatter.",
+            failure.Message);
+        Assert.Equal(14, await stock.ProposeAsync(new Stock.Add("a", 1)));
+    }
+
+    [Fact]
+    public async Task Commands_are_refused_while_only_some_stores_have_a_serializer()
+    {
+        var commands = new CommandSet<Stock>().Command<Stock.Add>("add");
+        await using var cluster = await TestCluster.StartAsync(3, groups => groups.AddGroup(1, commands));
+        await cluster.Group<Stock>(1).ProposeAsync(new Stock.Add("a", 1));
+        commands = new CommandSet<Stock>(new Reversed()).Command<Stock.Add>("add");
+        foreach (var upgraded in cluster.Stores)
+        {
+            await cluster.StopAsync(upgraded);
+            await cluster.StartAsync(upgraded);
+            foreach (var store in cluster.Stores)
+            {
+                Assert.Equal(1, await cluster.Group<Stock>(store).ReadAsync(state => state["a"]));
+            }
+
+            foreach (var store in upgraded < 3 ? cluster.Stores : [])
+            {
+                var refusal = await Assert.ThrowsAsync<RaftException>(
+                    () => cluster.Group<Stock>(store).ProposeAsync(new Stock.Add("a", 1)).AsTask());
+                Assert.Equal(RaftErrorCode.UnknownCommand, refusal.Code);
+            }
+        }
+
+        Assert.Equal(2, await cluster.Group<Stock>(3).ProposeAsync(new Stock.Add("a", 1)));
+    }
+
     [Theory]
     [InlineData(1, 0)]
     [InlineData(0, 64 * 1024)]
@@ -264,7 +305,11 @@ public sealed class DurableStateTests : IDisposable
     {
         public string? LastRead { get; private set; }
 
-        public byte[] Serialize<T>(T value) => [.. Enumerable.Reverse(JsonSerializer.SerializeToUtf8Bytes(value))];
+        public long? Refused { get; init; }
+
+        public byte[] Serialize<T>(T value) => value is long number && number == Refused
+            ? throw new FormatException("no formatter.")
+            : [.. Enumerable.Reverse(JsonSerializer.SerializeToUtf8Bytes(value))];
 
         public T Deserialize<T>(ReadOnlyMemory<byte> bytes)
         {
