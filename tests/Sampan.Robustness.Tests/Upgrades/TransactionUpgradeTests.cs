@@ -86,7 +86,7 @@ public sealed class TransactionUpgradeTests(ITestOutputHelper output)
     public async Task Transfers_continue_through_an_upgrade_from_version_0_3_its_rollback_and_its_finish()
     {
         var earlier = EarlierReleaseFactAttribute.ProgramOf(EarlierReleaseFactAttribute.Latest);
-        using var cluster = new MemberCluster(earlier, _ => ["--defaults=0.3"]);
+        using var cluster = new MemberCluster(earlier, _ => ["--defaults", "0.3"]);
         await cluster.ReadyAsync(0, 1, 2);
         using var client = TwoRegions.Connect(TransactionLoad.AddressesOf(cluster));
         await Bank.OpenAsync(client.KeyValues());

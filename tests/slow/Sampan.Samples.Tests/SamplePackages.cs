@@ -103,7 +103,7 @@ public sealed class SamplePackages : IAsyncLifetime
         Directory.CreateDirectory(folder);
         foreach (var file in Directory.GetFiles(Path.Combine(RepositoryRoot.Path, "samples", sample)))
         {
-            File.Copy(file, Path.Combine(folder, Path.GetFileName(file)));
+            File.Copy(file, Path.Combine(folder, Path.GetFileName(file)), overwrite: true);
         }
 
         return folder;
