@@ -70,7 +70,7 @@ public sealed class PrometheusTargets(RegistryFollower registry, TimeProvider ti
         foreach (var (service, instances) in services)
         {
             // Port 0 stands for a process that has no address.
-            foreach (var instance in instances.Where(instance => instance.Record.Uris.Values.First().Port > 0))
+            foreach (var instance in instances.Where(instance => instance.Record.Address.Port > 0))
             {
                 Write(service, instance, json);
             }
@@ -81,7 +81,7 @@ public sealed class PrometheusTargets(RegistryFollower registry, TimeProvider ti
 
     private static void Write(string service, KnownInstance instance, Utf8JsonWriter json)
     {
-        var (record, address) = (instance.Record, instance.Record.Uris.Values.First());
+        var (record, address) = (instance.Record, instance.Record.Address);
         json.WriteStartObject();
         json.WriteStartArray("targets");
         json.WriteStringValue($"{address.Host}:{address.Port}");

@@ -1,6 +1,10 @@
+using System.Text;
+using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Logging.Abstractions;
+using Sampan.Discovery.Server.Consul.Services;
 using Sampan.Discovery.Server.Dns;
 using Sampan.Discovery.Server.Registry;
+using Sampan.Registry;
 
 namespace Sampan.Discovery.Server.Tests;
 
@@ -78,6 +82,28 @@ public sealed class DnsAnswerTests
         Assert.Equal(
             [$"{name} Srv 0 5 {canaryPort} a", $"{name} Srv 0 100 {otherPort} b"],
             Ask(registry, DnsMessage.Query(name, DnsType.Srv)).Sections[0]);
+    }
+
+    [Fact]
+    public async Task All_gateways_list_the_port_for_HTTP_if_the_first_one_accepts_only_gRPC()
+    {
+        const string Record = """{"uris":{"http":"http://a:81"},"ports":{"grpc":"http://a:81","http":"http://a:80"}}""";
+        var source = new FakeRegistry();
+        source.Change(("services/cart/a", Record));
+        await using var registry = new RegistryFollower(source, "/sampan", TimeProvider.System, NullLogger.Instance);
+        registry.Start();
+        await registry.HasRead;
+        Assert.Equal(
+            ["cart.service.sampan Srv 0 1 80 a"],
+            Ask(registry, DnsMessage.Query("cart.service.sampan", DnsType.Srv)).Sections[0]);
+
+        using var targets = new MemoryStream();
+        await new PrometheusTargets(registry, TimeProvider.System).AnswerAsync(
+            new DefaultHttpContext { Request = { Method = "GET" }, Response = { Body = targets } });
+        Assert.Contains("""["a:80"]""", Encoding.UTF8.GetString(targets.ToArray()), StringComparison.Ordinal);
+
+        var record = Assert.IsType<InstanceRecord>(InstanceRecord.Parse(Encoding.UTF8.GetBytes(Record)).Record);
+        Assert.Equal(80, ConsulService.Of("cart", "a", record).Port);
     }
 
     [Theory]

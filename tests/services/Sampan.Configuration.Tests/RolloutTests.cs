@@ -43,6 +43,7 @@ public sealed class RolloutTests
     [InlineData(":5001", "urls", "http://localhost:5001;https://localhost:5002")]
     [InlineData(":5001", "urls", " http://*:5001/ ")]
     [InlineData(":8080", "http_ports", "8080;8081")]
+    [InlineData(":8081", "Kestrel:Endpoints:Grpc:Url", "http://*:8081")]
     [InlineData("", "urls", "http://localhost:0")]
     [InlineData("", "urls", "http://localhost")]
     public void An_instance_has_the_name_of_its_host_and_port(string expected, string? setting, string? value)

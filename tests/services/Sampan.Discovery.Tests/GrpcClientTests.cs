@@ -57,6 +57,31 @@ public sealed class GrpcClientTests(SharedClusters clusters) : IClassFixture<Sha
         }
     }
 
+    [Fact]
+    public async Task The_last_instance_gets_no_calls_while_its_weight_is_0()
+    {
+        var cluster = await clusters.GetAsync(ServerKind.Sampan);
+        await using var only = await StartAsync(cluster, "refunds");
+        await using var caller = CallerOf(cluster, "sampan:///refunds");
+        var client = caller.GetRequiredService<PaymentsClient>();
+        await client.PayAsync(new CallOptions().WithWaitForReady());
+
+        var weight = $"/sampan/disabled/refunds/weight/instance/{only.Address.Authority}";
+        await cluster.PutAsync(weight, """{"weight":0}""");
+        var error = await Assert.ThrowsAsync<RpcException>(async () =>
+        {
+            for (var calls = 0; calls < 20_000; calls++)
+            {
+                await client.PayAsync();
+            }
+        });
+        Assert.Equal("No instance of refunds with an http address is registered and ready.", error.Status.Detail);
+
+        var waiting = client.PayAsync(new CallOptions().WithWaitForReady());
+        await cluster.PutAsync(weight, """{"weight":100}""");
+        Assert.Equal($"{only.Address.Port}", await waiting);
+    }
+
     [Theory]
     [InlineData("sampan:///Orders_API")]
     [InlineData("sampan://payments")]
@@ -85,11 +110,12 @@ public sealed class GrpcClientTests(SharedClusters clusters) : IClassFixture<Sha
         Assert.Equal(all[..25], ServiceResolver.Connected(all[..25], 25));
     }
 
-    private static Task<ServiceProgram> StartAsync(Cluster cluster) => ServiceProgram.StartAsync(
-        cluster.Addresses[0],
-        options => (options.Register, options.DrainTime) = ("payments", _drainTime),
-        add: services => services.Configure<KestrelServerOptions>(
-            kestrel => kestrel.ConfigureEndpointDefaults(endpoint => endpoint.Protocols = HttpProtocols.Http2)));
+    private static Task<ServiceProgram> StartAsync(Cluster cluster, string name = "payments") =>
+        ServiceProgram.StartAsync(
+            cluster.Addresses[0],
+            options => (options.Register, options.DrainTime) = (name, _drainTime),
+            add: services => services.Configure<KestrelServerOptions>(
+                kestrel => kestrel.ConfigureEndpointDefaults(endpoint => endpoint.Protocols = HttpProtocols.Http2)));
 
     private static ServiceProvider CallerOf(Cluster cluster, string address)
     {

@@ -23,6 +23,9 @@ public sealed class InstanceAddressesTests
     [Theory]
     [InlineData("admin:82 grpc:81", "Http=http://*:80", "Grpc=http://*:81", "Admin=http://+:82")]
     [InlineData("grpc:81 http:80", "Grpc=http://*:81", "Http=http://*:80")]
+    [InlineData("admin:82 grpc:81 http:80", "Admin=http://*:82", "Grpc=http://*:81", "Http=http://*:80")]
+    [InlineData("grpc:81 health:82 http:80", "Grpc=http://*:81", "Health=http://*:82", "Http=http://*:80")]
+    [InlineData("admin:82 https:80", "Admin=https://*:82", "Https=https://*:80")]
     [InlineData("web:80", "Grpc=http://localhost:81", "Web=http://*:80", "No_Name=http://*:82")]
     public void Endpoints_of_Kestrel_are_ports(string expected, params string[] endpoints)
     {

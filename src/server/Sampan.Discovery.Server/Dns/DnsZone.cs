@@ -74,8 +74,7 @@ internal sealed class DnsZone(RegistryFollower registry)
         {
             var wanted = services.GetValueOrDefault(service)?.Where(instance => tag is null || HasTag(instance, tag));
             return wanted is null || (tag is not null && !wanted.Any()) ? _unknown
-                : query.Type == DnsType.Srv ? Only(
-                    TargetsOf(wanted, instance => instance.Record.Uris.Values.First(), domain))
+                : query.Type == DnsType.Srv ? Only(TargetsOf(wanted, instance => instance.Record.Address, domain))
                 : Only(wanted.Select(AddressOf).OfType<IPAddress>().Distinct().Select(DnsRecord.Of));
         }
 

@@ -13,7 +13,7 @@ const outcomeOf = ({ outcome }) => badge(outcome, outcome === 'succeeded' ? 'goo
 
 const run = (scheduler, job) => confirm({
   title: `Run ${job} now?`,
-  text: 'The job runs once, in addition to its schedule.',
+  text: 'The job runs once, in addition to its schedule. It does not get the data of its triggers or of a past run.',
   fields: h('label', {}, 'Data for this run, one NAME=VALUE on each line (optional)',
     h('textarea', { name: 'data', rows: 3, spellcheck: 'false' })),
   verb: 'Run',

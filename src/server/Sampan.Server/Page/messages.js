@@ -2,7 +2,7 @@
 
 import { addressOf } from './address.js';
 import { h } from './elements.js';
-import { call } from './members.js';
+import { call, page } from './members.js';
 import {
   badge, banner, button, buttons, code, empty, facts, field, filters, heading, json, link, note, pagedTable, pageFields,
   panel, section, table, tabs, time,
@@ -16,6 +16,7 @@ const errorHeader = 'sampan-error';
 
 const askQueue = (method, request) => call(`page/queue/${method}`, request);
 const known = (value, format) => value === null ? 'unknown' : format(value);
+const onlyPermitted = () => page.user ? ` The list has only those that the user ${page.user} may see.` : '';
 const topicLink = name => link(name, ['messages', 'topics', name]);
 const parentsOf = (...rest) => [link('Messages', ['messages']), ...rest];
 
@@ -42,7 +43,8 @@ async function showLists(isOfGroups) {
         ['Size', one => known(one.bytes, bytes), 'end'],
       ],
       keyOf: one => one.name,
-      ifEmpty: ['Topics appear here when an application uses ', code('Sampan.Messages'), ' or a Kafka client.'],
+      ifEmpty: ['Topics appear here when an application uses ', code('Sampan.Messages'), ' or a Kafka client.',
+        onlyPermitted()],
     })),
   ];
 }
@@ -57,7 +59,8 @@ const groupTable = (answer, prefix) => pagedTable(answer, {
     ['Lag', one => known(one.lag, number), 'end'],
   ],
   keyOf: one => `${one.name} ${one.topic}`,
-  ifEmpty: ['Consumer groups appear here when a handler of ', code('Sampan.Messages'), ' or a Kafka client reads.'],
+  ifEmpty: ['Consumer groups appear here when a handler of ', code('Sampan.Messages'), ' or a Kafka client reads.',
+    onlyPermitted()],
 });
 
 // Each request searches for a short time. The user continues a longer search.

@@ -40,8 +40,9 @@ internal sealed record Instance(string Name, IReadOnlyDictionary<string, string>
     internal static string DefaultName(IConfiguration? host)
     {
         var machine = Environment.MachineName.ToLowerInvariant();
-        var port = _portSettings
-            .SelectMany(name => (host?[name] ?? string.Empty).Split(';', StringSplitOptions.TrimEntries))
+        var endpoints = host?.GetSection("Kestrel:Endpoints").GetChildren() ?? [];
+        var port = _portSettings.Select(name => host?[name]).Concat(endpoints.Select(endpoint => endpoint["Url"]))
+            .SelectMany(value => (value ?? string.Empty).Split(';', StringSplitOptions.TrimEntries))
             .Select(PortOf).FirstOrDefault(port => port is not null);
         return port is null ? machine : $"{machine}:{port}";
     }

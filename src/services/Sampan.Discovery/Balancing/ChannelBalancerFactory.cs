@@ -12,6 +12,5 @@ internal sealed class ChannelBalancerFactory : LoadBalancerFactory
     public override string Name => Policy;
 
     /// <inheritdoc/>
-    public override LoadBalancer Create(LoadBalancerOptions options) =>
-        new ChannelBalancer(options.Controller, options.LoggerFactory);
+    public override LoadBalancer Create(LoadBalancerOptions options) => new ChannelPolicy(options);
 }

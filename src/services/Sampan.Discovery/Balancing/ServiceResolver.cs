@@ -44,29 +44,40 @@ internal sealed class ServiceResolver(ServiceRegistry registry, string service, 
     {
         // The channel is locked while it starts the resolver.
         await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+        var hasList = false;
         while (!stop.IsCancellationRequested)
         {
             try
             {
                 var list = await registry.GetAsync(service, stop).ConfigureAwait(false);
                 listener(ResultOf(list));
+                hasList = true;
                 var replaced = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
                 using var registration = list.Replaced.Register(replaced.SetResult);
                 await replaced.Task.WaitAsync(stop).ConfigureAwait(false);
             }
             catch (EtcdException exception)
             {
-                listener(ResolverResult.ForFailure(new Status(StatusCode.Unavailable, exception.Message)));
+                Report(exception);
             }
             catch (InvalidOperationException exception)
             {
                 // The program stops, or it calls too many services.
-                listener(ResolverResult.ForFailure(new Status(StatusCode.Unavailable, exception.Message)));
+                Report(exception);
                 return;
             }
             catch (OperationCanceledException)
             {
                 // The channel was closed.
+            }
+        }
+
+        // A failure closes the connections of the channel, so the last list is better than none.
+        void Report(Exception exception)
+        {
+            if (!hasList)
+            {
+                listener(ResolverResult.ForFailure(new Status(StatusCode.Unavailable, exception.Message)));
             }
         }
     }

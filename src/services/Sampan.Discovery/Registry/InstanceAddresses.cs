@@ -41,7 +41,8 @@ internal static class InstanceAddresses
 
     /// <summary>
     /// Returns the named ports of a server; null if it has none. Callers of version 0.3 use only the main addresses, so
-    /// those stay the same, even if one is the port for gRPC. Other requests then get the port <c>http</c>.
+    /// those stay the same, even if one is a port such as <c>admin</c> or <c>grpc</c>, whose names Kestrel sorts first.
+    /// Ordinary requests then get the port <c>http</c> or <c>https</c>.
     /// </summary>
     /// <param name="endpoints">The names and URLs of Kestrel's configured endpoints.</param>
     /// <param name="listening">Where the server listens.</param>
@@ -61,8 +62,8 @@ internal static class InstanceAddresses
         foreach (var (given, url) in endpoints)
         {
             var name = given.ToLowerInvariant();
-            if (RegistryKeys.IsName(name) && name is not ("http" or "https")
-                && open.Find(uri => uri.Port == Parsed(url)?.Port) is { } address)
+            if (RegistryKeys.IsName(name) && open.Find(uri => uri.Port == Parsed(url)?.Port) is { } address
+                && !address.Equals(main.GetValueOrDefault(name)))
             {
                 ports[name] = address;
             }
@@ -72,7 +73,7 @@ internal static class InstanceAddresses
             && first.Equals(ports.GetValueOrDefault(InstanceRecord.GrpcPort))
             && open.Find(uri => uri.Scheme is "http" && uri.Port != first.Port) is { } other)
         {
-            ports[Uri.UriSchemeHttp] = other;
+            ports.TryAdd(Uri.UriSchemeHttp, other);
         }
 
         return ports.Count > 0 ? ports : null;

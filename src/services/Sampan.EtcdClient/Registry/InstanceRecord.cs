@@ -36,6 +36,10 @@ internal sealed record InstanceRecord
     [JsonIgnore]
     public string Name => Uris.Values.Select(uri => $"{uri.Host}:{uri.Port}").First();
 
+    /// <summary>The address for clients that can get only one. The first address may accept only gRPC.</summary>
+    [JsonIgnore]
+    public Uri Address => Uris.Values.Select(uri => FindPort(uri.Scheme, uri.Scheme) ?? uri).First();
+
     /// <summary>Reads the value of a key. Returns null and warns if it is not a record with an address.</summary>
     public static InstanceRecord? Read(EtcdKeyValue key) =>
         RecordReader.Read(key, InstanceJson.Readable.InstanceRecord, ProblemOf);

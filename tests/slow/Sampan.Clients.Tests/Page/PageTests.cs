@@ -137,6 +137,8 @@ public sealed class PageTests
         browser.Expect("main", "app/open");
         browser.Press("Sagas");
         browser.ExpectView("The user ann lacks a permission for this.");
+        browser.Press("Messages");
+        browser.ExpectView("The list has only those that the user ann may see.");
         browser.Press("Cluster");
         browser.Expect("main", "Only users with the role root see the regions.");
     }

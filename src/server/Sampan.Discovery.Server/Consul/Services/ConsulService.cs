@@ -121,7 +121,7 @@ internal sealed record ConsulService
     /// <summary>Describes an instance that a .NET program has registered.</summary>
     public static ConsulService Of(string service, string instance, InstanceRecord record)
     {
-        var uri = record.Uris.Values.First();
+        var uri = record.Address;
         var meta = new SortedDictionary<string, string>(StringComparer.Ordinal)
         {
             ["secure"] = uri.Scheme is "https" ? "true" : "false",
