@@ -15,6 +15,7 @@ internal static class JobViews
         new("jobs/list", ListAsync),
         new("jobs/show", ShowAsync),
         View.Change("jobs/run", RunAsync, "scheduler", "job"),
+        View.Change("jobs/repeat", RepeatAsync, "scheduler", "trigger"),
         View.Change("jobs/pause", PauseAsync, "scheduler", "trigger"),
         View.Change("jobs/resume", ResumeAsync, "scheduler", "trigger"),
     ];
@@ -68,6 +69,13 @@ internal static class JobViews
 
         var job = await FindAsync(request, "job", one => one.Job);
         return await ChangeAsync(JobsCommand.RunAsync(EditorOf(request), job, data, request.Cancellation));
+    }
+
+    private static async Task<string> RepeatAsync(ViewRequest request)
+    {
+        var job = await FindAsync(request, "trigger", one => one.Trigger);
+        var instances = await ChangeAsync(EditorOf(request).RepeatAsync(job, request.Cancellation));
+        return JobsCommand.DescribeStart(job, instances);
     }
 
     private static async Task<string> PauseAsync(ViewRequest request)

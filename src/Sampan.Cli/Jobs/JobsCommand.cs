@@ -75,9 +75,12 @@ internal static class JobsCommand
     /// <summary>Starts a job once, and says when it runs.</summary>
     public static async Task<string> RunAsync(
         JobEditor editor, ScheduledJob job, JobDataMap data, CancellationToken cancellation) =>
-        await editor.RunAsync(job, data, cancellation) > 0
-            ? $"{job.Job} starts now."
-            : $"{job.Job} starts as soon as an instance of the application runs.";
+        DescribeStart(job, await editor.RunAsync(job, data, cancellation));
+
+    /// <summary>Says when a manual run begins, given the number of instances that can run it.</summary>
+    public static string DescribeStart(ScheduledJob job, int instances) => instances > 0
+        ? $"{job.Job} starts now."
+        : $"{job.Job} starts as soon as an instance of the application runs.";
 
     private static Command List(ConnectionOptions connection, Option<string> format)
     {

@@ -1,4 +1,4 @@
-// Shows jobs with their triggers and past runs. It runs jobs, and pauses and resumes triggers.
+// Shows jobs with their triggers and past runs. It runs and repeats jobs, and pauses and resumes triggers.
 
 import { h } from './elements.js';
 import {
@@ -13,12 +13,21 @@ const outcomeOf = ({ outcome }) => badge(outcome, outcome === 'succeeded' ? 'goo
 
 const run = (scheduler, job) => confirm({
   title: `Run ${job} now?`,
-  text: 'The job runs once, in addition to its schedule. It does not get the data of its triggers or of a past run.',
+  text: 'The job runs once, in addition to its schedule. It does not get the data of its triggers.',
   fields: h('label', {}, 'Data for this run, one NAME=VALUE on each line (optional)',
     h('textarea', { name: 'data', rows: 3, spellcheck: 'false' })),
   verb: 'Run',
   run: values => change('jobs/run', { ...values, scheduler, job }),
 });
+
+const repeatButton = (scheduler, job, trigger) => button('Repeat', () => confirm({
+  title: `Repeat ${job} now?`,
+  text: `The job runs once, with the data and the tenant that the trigger ${trigger} has now.`,
+  verb: 'Repeat',
+  run: () => change('jobs/repeat', { scheduler, trigger }),
+}), { label: `Repeat ${trigger}` });
+
+const hasFailed = (past, { trigger }) => Boolean(past) && past.trigger === trigger && past.outcome !== 'succeeded';
 
 function pauseButton({ scheduler, trigger, state }) {
   const isPaused = state === 'paused';
@@ -54,6 +63,7 @@ async function showList() {
         ['Next', one => time(one.state !== 'paused' && one.next)],
         ['Last run', ({ lastRun }) => lastRun ? [outcomeOf(lastRun), h('small', {}, time(lastRun.started))] : '–'],
         ['Actions', one => buttons(
+          hasFailed(one.lastRun, one) && repeatButton(one.scheduler, one.job, one.trigger),
           button('Run', () => run(one.scheduler, one.job), { label: `Run ${one.job}` }), pauseButton(one))],
       ],
       keyOf: one => `${one.scheduler} ${one.job} ${one.trigger}`,
@@ -82,6 +92,7 @@ async function showJob(scheduler, job) {
         ['Duration', one => one.milliseconds === null ? '–' : seconds(one.milliseconds / 1000)],
         ['Instance', one => [one.instance, more(one.trigger)]],
         ['Error', one => one.error, 'wide'],
+        ['Actions', past => triggers.some(one => hasFailed(past, one)) && repeatButton(scheduler, job, past.trigger)],
       ],
       keyOf: one => `${one.started} ${one.instance}`,
       ifEmpty: 'No run of this job is recorded.',

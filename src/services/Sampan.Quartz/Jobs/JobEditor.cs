@@ -76,23 +76,25 @@ internal sealed class JobEditor(EtcdConnection connection, TimeProvider time)
             throw new JobPersistenceException($"The data has {TenantStamps.TenantEntry}, which only Sampan may set.");
         }
 
-        var jobs = await LoadAsync(job.Scheduler, cancellation).ConfigureAwait(false);
-        var number = RandomNumberGenerator.GetInt32(int.MaxValue).ToString(CultureInfo.InvariantCulture);
-        var (transaction, _) = await jobs.ChangeAsync(
-            transaction =>
+        return await StartAsync(job, _ => data, cancellation).ConfigureAwait(false);
+    }
+
+    /// <summary>Like <see cref="RunAsync"/>, with the data and the tenant that the trigger has now.</summary>
+    /// <exception cref="EtcdException">The cluster refused the request or did not answer.</exception>
+    /// <exception cref="JobPersistenceException">The trigger does not exist any more.</exception>
+    public Task<int> RepeatAsync(ScheduledJob trigger, CancellationToken cancellation)
+    {
+        return StartAsync(trigger, ReadData, cancellation);
+
+        JobDataMap ReadData(JobTransaction jobs)
+        {
+            if (trigger.TriggerKey is not { } key || jobs.Find(key) is not { } stored)
             {
-                var groups = transaction.TriggersOf(job.JobKey).Select(trigger => trigger.ExecutionGroup)
-                    .Distinct(StringComparer.Ordinal).ToList();
-                var trigger = (IOperableTrigger)TriggerBuilder.Create(time).WithIdentity($"MT_{number}")
-                    .ForJob(job.JobKey).UsingJobData(data)
-                    .WithExecutionGroup(groups is [var only] ? only : null).StartNow().Build();
-                trigger.ComputeFirstFireTimeUtc(calendar: null);
-                SchedulePlans.AddTrigger(transaction, trigger, replace: false);
-                return true;
-            },
-            isVerified: false,
-            cancellation).ConfigureAwait(false);
-        return transaction.Tables.ActiveNodes.Count;
+                throw new JobPersistenceException($"The trigger {trigger.Trigger} does not exist any more.");
+            }
+
+            return stored.OpenData(jobs.Json);
+        }
     }
 
     private static List<ScheduledJob> List(string scheduler, JobTables tables, HashSet<StoredTrigger> undeclared) =>
@@ -135,6 +137,28 @@ internal sealed class JobEditor(EtcdConnection connection, TimeProvider time)
         var found = await connection.ReadAsync(EtcdRange.Prefix(jobs.Paths.Prefix), cancellation).ConfigureAwait(false);
         jobs.Load(found.All.Values);
         return jobs;
+    }
+
+    private async Task<int> StartAsync(
+        ScheduledJob job, Func<JobTransaction, JobDataMap> readData, CancellationToken cancellation)
+    {
+        var jobs = await LoadAsync(job.Scheduler, cancellation).ConfigureAwait(false);
+        var number = RandomNumberGenerator.GetInt32(int.MaxValue).ToString(CultureInfo.InvariantCulture);
+        var (transaction, _) = await jobs.ChangeAsync(
+            transaction =>
+            {
+                var groups = transaction.TriggersOf(job.JobKey).Select(trigger => trigger.ExecutionGroup)
+                    .Distinct(StringComparer.Ordinal).ToList();
+                var trigger = (IOperableTrigger)TriggerBuilder.Create(time).WithIdentity($"MT_{number}")
+                    .ForJob(job.JobKey).UsingJobData(readData(transaction))
+                    .WithExecutionGroup(groups is [var only] ? only : null).StartNow().Build();
+                trigger.ComputeFirstFireTimeUtc(calendar: null);
+                SchedulePlans.AddTrigger(transaction, trigger, replace: false);
+                return true;
+            },
+            isVerified: false,
+            cancellation).ConfigureAwait(false);
+        return transaction.Tables.ActiveNodes.Count;
     }
 
     private async Task<bool> ChangeAsync(

@@ -29,7 +29,8 @@ public sealed class DailyWorkTests
         PublishAndRollBack(browser, shop);
         RollOut(browser, shop);
         SteerInstances(browser, shop);
-        RepeatJob(browser);
+        RunJob(browser);
+        await RepeatJobAsync(browser, shop);
         await ShowLimitsAsync(browser, shop);
 
         browser.UseDarkTelephone();
@@ -109,7 +110,7 @@ public sealed class DailyWorkTests
         browser.Confirm("Set the weight", "is 9.");
     }
 
-    private static void RepeatJob(Browser browser)
+    private static void RunJob(Browser browser)
     {
         browser.Press("Jobs");
         browser.Press("Run DEFAULT.report");
@@ -133,6 +134,19 @@ public sealed class DailyWorkTests
         browser.Confirm("Pause", "starts no jobs");
         browser.Press("Resume DEFAULT.report");
         browser.Confirm("Resume", "starts jobs again");
+    }
+
+    private static async Task RepeatJobAsync(Browser browser, Shop shop)
+    {
+        await shop.ScheduleExportAsync("north");
+        browser.Press("Jobs");
+        browser.Expect("main", "Repeat");
+        browser.Press("DEFAULT.export");
+        browser.ExpectView("IOException: The archive is down.");
+        browser.Press("Repeat DEFAULT.yearly");
+        browser.Confirm("Repeat", "DEFAULT.export starts now.");
+        browser.Expect("main", "succeeded");
+        Assert.Equal(["north", "north"], shop.Exports);
     }
 
     private static async Task ShowLimitsAsync(Browser browser, Shop shop)

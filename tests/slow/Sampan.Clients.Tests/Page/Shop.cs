@@ -38,6 +38,7 @@ internal sealed class Shop : IAsyncDisposable
             quartz.ConfigureScheduler(scheduler => scheduler.InstanceName = "shop");
             quartz.UseSampanStore();
             quartz.ScheduleJob<Report>(trigger => trigger.WithIdentity("report").WithCronSchedule("0 0 6 1 1 ? 2099"));
+            quartz.AddJob<Export>(job => job.WithIdentity("export").StoreDurably());
         });
         builder.Services.AddQuartzHostedService();
         _app = builder.Build();
@@ -47,6 +48,9 @@ internal sealed class Shop : IAsyncDisposable
 
     /// <summary>The names of the orders whose payments fail with an error.</summary>
     public ConcurrentDictionary<string, bool> Unpayable { get; } = new(StringComparer.Ordinal);
+
+    /// <summary>The banks for which the job of exports has run. Its first run fails.</summary>
+    public ConcurrentQueue<string?> Exports { get; } = new();
 
     public Uri Address => new(_app.Urls.Single());
 
@@ -61,6 +65,14 @@ internal sealed class Shop : IAsyncDisposable
 
     public Task BorrowAsync(string id) =>
         _app.Services.GetRequiredService<Saga<Loan>>().StartAsync(new Loan(100), id, CancellationToken.None);
+
+    public async Task ScheduleExportAsync(string bank)
+    {
+        var scheduler = await _app.Services.GetRequiredService<ISchedulerFactory>().GetScheduler();
+        await scheduler.ScheduleJob(TriggerBuilder.Create().WithIdentity("yearly").ForJob("export")
+            .UsingJobData("bank", bank).StartNow()
+            .WithSchedule(SimpleScheduleBuilder.Create().WithInterval(TimeSpan.FromDays(365)).RepeatForever()).Build());
+    }
 
     public async ValueTask DisposeAsync()
     {
@@ -94,6 +106,15 @@ internal sealed class Shop : IAsyncDisposable
             shop.Unpayable.ContainsKey(input.Name)
                 ? throw new IOException($"The bank is down. {Gateway.Markup}")
                 : Task.FromResult(SagaAnswer.Done);
+    }
+
+    internal sealed class Export(Shop shop) : IJob
+    {
+        public ValueTask Execute(IJobExecutionContext context, CancellationToken cancellationToken = default)
+        {
+            shop.Exports.Enqueue(context.MergedJobDataMap.TryGetValue("bank", out var bank) ? $"{bank}" : null);
+            return shop.Exports.Count > 1 ? default : throw new IOException("The archive is down.");
+        }
     }
 
     internal sealed class Report : IJob
