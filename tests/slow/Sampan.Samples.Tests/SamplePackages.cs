@@ -24,7 +24,7 @@ public sealed class SamplePackages : IAsyncLifetime
         "Sagas", "Sagas.EntityFrameworkCore", "Server", "Services", "Simulation", "Storage", "Store", "Templates",
         "Testing", "Transport", "Npgsql", "Cli", "Quartz", "RateLimiting", "Answers", "Wire",
         "Messages", "Queue", "Queue.Catalog", "Queue.Machine", "Npgsql.EntityFrameworkCore",
-        "Messages.EntityFrameworkCore",
+        "Messages.EntityFrameworkCore", "Operations",
     ];
 
     private static readonly string[] _samples =
