@@ -128,9 +128,19 @@ public sealed partial class KeyTransaction
     {
         lock (_gate)
         {
+            if (_hasEnded)
+            {
+                return true;
+            }
+
             _scannedKeys ??= [];
-            return _hasEnded || (_scannedKeys.Count < ScannedKeysMax && _scannedKeys.Add(key))
-                || _scannedKeys.Contains(key);
+            if (_scannedKeys.Count >= ScannedKeysMax)
+            {
+                return _scannedKeys.Contains(key);
+            }
+
+            _scannedKeys.Add(key);
+            return true;
         }
     }
 

@@ -81,7 +81,8 @@ public sealed class PrometheusTargets(RegistryFollower registry, TimeProvider ti
 
     private static void Write(string service, KnownInstance instance, Utf8JsonWriter json)
     {
-        var (record, address) = (instance.Record, instance.Record.Address);
+        var record = instance.Record;
+        var address = record.Address;
         json.WriteStartObject();
         json.WriteStartArray("targets");
         json.WriteStringValue($"{address.Host}:{address.Port}");

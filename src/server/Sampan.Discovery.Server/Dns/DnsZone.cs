@@ -73,9 +73,17 @@ internal sealed class DnsZone(RegistryFollower registry)
         DnsAnswer Find(string service, string? tag)
         {
             var wanted = services.GetValueOrDefault(service)?.Where(instance => tag is null || HasTag(instance, tag));
-            return wanted is null || (tag is not null && !wanted.Any()) ? _unknown
-                : query.Type == DnsType.Srv ? Only(TargetsOf(wanted, instance => instance.Record.Address, domain))
-                : Only(wanted.Select(AddressOf).OfType<IPAddress>().Distinct().Select(DnsRecord.Of));
+            if (wanted is null || (tag is not null && !wanted.Any()))
+            {
+                return _unknown;
+            }
+
+            if (query.Type == DnsType.Srv)
+            {
+                return Only(TargetsOf(wanted, instance => instance.Record.Address, domain));
+            }
+
+            return Only(wanted.Select(AddressOf).OfType<IPAddress>().Distinct().Select(DnsRecord.Of));
         }
 
         DnsAnswer Only(IEnumerable<DnsRecord> records) => new(
