@@ -17,8 +17,12 @@ internal sealed class Ledger
         Cluster.Loads.RemoveAll(load => load is not (EtcdKeys or Transfers));
         Cluster.Loads.Add(_payments);
         Cluster.Do("transfer", Cluster.Transfers.WriteAsync);
-        Cluster.ChangeRegion();
-        Cluster.ChangeRegion();
+
+        // The same key twice would merge the regions again, and payments within one region never share keys.
+        foreach (var key in world.Shuffle(Transfers.Accounts).Take(2))
+        {
+            Cluster.ChangeRegion(key);
+        }
     }
 
     private Cluster Cluster => _admin.Cluster;
