@@ -14,6 +14,9 @@ namespace Sampan.Load.Replicas;
 /// </summary>
 internal sealed class DotNextNode : INode
 {
+    // The log keeps each file open. With the default of one page per file, a fast run exhausts the file descriptors.
+    private const int LogFileBytes = 4 << 20;
+
     private readonly RaftCluster _cluster;
     private readonly WriteAheadLog _log;
     private readonly Map _map;
@@ -48,7 +51,8 @@ internal sealed class DotNextNode : INode
         };
         var map = new Map(new DirectoryInfo(Path.Combine(path, "state")));
         await map.RestoreAsync(CancellationToken.None);
-        var log = new WriteAheadLog(new WriteAheadLog.Options { Location = Path.Combine(path, "log") }, map);
+        var files = new WriteAheadLog.Options { Location = Path.Combine(path, "log"), ChunkSize = LogFileBytes };
+        var log = new WriteAheadLog(files, map);
         var cluster = new RaftCluster(settings) { AuditTrail = log };
         await cluster.StartAsync(CancellationToken.None);
         return new DotNextNode(cluster, log, map);

@@ -22,6 +22,8 @@ internal sealed class NodeProcess
     private const int KeyBytes = 8;
     private const int Fillers = 1024;
 
+    private static readonly TimeSpan _lastAnswers = TimeSpan.FromSeconds(2);
+
     private readonly ulong _keys =
         ulong.Parse(Environment.GetEnvironmentVariable(KeysVariable) ?? "100000", CultureInfo.InvariantCulture);
     private readonly BootTimeProvider _time = new();
@@ -80,10 +82,27 @@ internal sealed class NodeProcess
 
         var callers = int.Parse(order[1], CultureInfo.InvariantCulture);
         var duration = TimeSpan.FromSeconds(int.Parse(order[2], CultureInfo.InvariantCulture));
+        return await MeasureAsync(order[0] is "write", callers, duration);
+    }
+
+    private async Task<string> MeasureAsync(bool writes, int callers, TimeSpan duration)
+    {
+        LatencyHistogram[] histograms = [.. Enumerable.Range(0, callers).Select(_ => new LatencyHistogram())];
         var begin = _time.GetTimestamp();
-        var histograms = await Task.WhenAll(Enumerable.Range(0, callers).Select(
-            caller => CallAsync(order[0] is "write", caller, begin, duration)));
-        var seconds = _time.GetElapsedTime(begin).TotalSeconds;
+        Task[] calls = [.. histograms.Select((one, caller) => CallAsync(writes, caller, one, begin, duration))];
+        var seconds = duration.TotalSeconds;
+        try
+        {
+            await Task.WhenAll(calls).WaitAsync(duration + _lastAnswers, _time);
+            seconds = _time.GetElapsedTime(begin).TotalSeconds;
+        }
+        catch (TimeoutException)
+        {
+            // A few reads of DotNext take most of a minute. Waiting for them would make its rate meaningless.
+            await Task.WhenAll(calls.Where(call => call.IsCompleted));
+            await Console.Error.WriteLineAsync($"{calls.Count(call => !call.IsCompleted)} calls have no answer yet.");
+        }
+
         var all = new LatencyHistogram();
         foreach (var histogram in histograms)
         {
@@ -105,10 +124,9 @@ internal sealed class NodeProcess
         }
     }
 
-    private async Task<LatencyHistogram> CallAsync(bool writes, int caller, long begin, TimeSpan duration)
+    private async Task CallAsync(bool writes, int caller, LatencyHistogram latencies, long begin, TimeSpan duration)
     {
         await Task.Yield();
-        var latencies = new LatencyHistogram();
         var pair = new byte[writes ? KeyBytes + _node.ValueBytes : KeyBytes];
         var key = (ulong)caller * 7919;
         for (var now = begin; _time.GetElapsedTime(begin, now) < duration;)
@@ -128,7 +146,5 @@ internal sealed class NodeProcess
             latencies.Add((long)_time.GetElapsedTime(now, end).TotalMicroseconds);
             now = end;
         }
-
-        return latencies;
     }
 }
