@@ -45,7 +45,11 @@ internal static class ApacheKafka
             await run.WaitAsync(TimeSpan.FromSeconds(1));
         }
 
-        return new KafkaBroker(servers, () => processes.CpuSeconds);
+        // Kafka confirms a topic before all servers know it, and a consumer that asks too early fails.
+        return new KafkaBroker(servers, () => processes.CpuSeconds)
+        {
+            AwaitTopic = () => run.WaitAsync(TimeSpan.FromSeconds(2)),
+        };
     }
 
     private static string AddressOf(int port) => new Uri(ServerCluster.UrlOf(port)).Authority;

@@ -5,6 +5,9 @@ namespace Sampan.Load.Queues;
 /// <summary>Three servers of Sampan or Kafka, used through Confluent.Kafka.</summary>
 internal sealed class KafkaBroker(string servers, Func<double> cpuSeconds) : IBroker
 {
+    /// <summary>Waits until all servers know a new topic.</summary>
+    public Func<Task> AwaitTopic { get; init; } = () => Task.CompletedTask;
+
     /// <inheritdoc/>
     public double ReadCpuSeconds() => cpuSeconds();
 
@@ -13,6 +16,7 @@ internal sealed class KafkaBroker(string servers, Func<double> cpuSeconds) : IBr
         Workload workload, Action<ReadOnlyMemory<byte>> handler, CancellationToken cancellation)
     {
         await KafkaClients.CreateTopicAsync(servers, workload.Topic, workload.Partitions, cancellation);
+        await AwaitTopic();
         return new KafkaTopic(servers, workload, handler);
     }
 
