@@ -96,9 +96,9 @@ internal sealed class NodeProcess
             await Task.WhenAll(calls).WaitAsync(duration + _lastAnswers, _time);
             seconds = _time.GetElapsedTime(begin).TotalSeconds;
         }
-        catch (TimeoutException)
+        catch (TimeoutException) when (_node is DotNextNode && !writes)
         {
-            // A few reads of DotNext take most of a minute. Waiting for them would make its rate meaningless.
+            // Many reads of DotNext take most of a minute. Waiting for them would make its rate meaningless.
             await Task.WhenAll(calls.Where(call => call.IsCompleted));
             await Console.Error.WriteLineAsync($"{calls.Count(call => !call.IsCompleted)} calls have no answer yet.");
         }
