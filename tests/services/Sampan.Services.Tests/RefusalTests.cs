@@ -26,7 +26,9 @@ public sealed class RefusalTests(SharedClusters clusters) : IClassFixture<Shared
         await cluster.DeleteAsync("/sampan/services/pay/1");
         await cluster.DeleteAsync("/sampan/services/pay/2");
         await cluster.PutAsync("/sampan/services/pay/3", """{"uris":{"http":"http://127.0.0.1:1"}}""");
-        await caller.UntilFoundAsync("pay", 1);
+
+        // There was also one instance after the first deletion, so only the address shows that all changes are known.
+        await caller.UntilFoundAsync("pay", new Uri("http://127.0.0.1:1"));
 
         // The only registered instance is dead, so the request tries the expired ones.
         var error = await Assert.ThrowsAsync<HttpRequestException>(

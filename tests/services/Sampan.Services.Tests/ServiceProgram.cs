@@ -78,17 +78,12 @@ internal sealed class ServiceProgram : IAsyncDisposable
     }
 
     /// <summary>Waits until requests of this program go to this number of instances.</summary>
-    public async Task UntilFoundAsync(string service, int instances)
-    {
-        var resolver = Application.Services.GetRequiredService<ServiceEndpointResolver>();
-        while (await resolver.GetEndpointsAsync($"http://{service}", default) is { } found
-            && found.Endpoints.Count(endpoint => endpoint.EndPoint is UriEndPoint) != instances)
-        {
-            var changed = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-            using var registration = found.ChangeToken.RegisterChangeCallback(_ => changed.TrySetResult(), null);
-            await changed.Task;
-        }
-    }
+    public Task UntilFoundAsync(string service, int instances) =>
+        UntilAddressesAsync(service, addresses => addresses.Count == instances);
+
+    /// <summary>Waits until requests of this program go only to this address.</summary>
+    public Task UntilFoundAsync(string service, Uri address) =>
+        UntilAddressesAsync(service, addresses => addresses.SequenceEqual([address]));
 
     /// <summary>Waits until the configuration has this greeting.</summary>
     public async Task UntilGreetingAsync(string greeting)
@@ -111,5 +106,23 @@ internal sealed class ServiceProgram : IAsyncDisposable
     {
         await Application.DisposeAsync();
         Directory.Delete(_folder, recursive: true);
+    }
+
+    private async Task UntilAddressesAsync(string service, Func<List<Uri>, bool> isExpected)
+    {
+        var resolver = Application.Services.GetRequiredService<ServiceEndpointResolver>();
+        while (true)
+        {
+            var found = await resolver.GetEndpointsAsync($"http://{service}", default);
+            var endpoints = found.Endpoints.Select(endpoint => endpoint.EndPoint).OfType<UriEndPoint>();
+            if (isExpected([.. endpoints.Select(endpoint => endpoint.Uri)]))
+            {
+                return;
+            }
+
+            var changed = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+            using var registration = found.ChangeToken.RegisterChangeCallback(_ => changed.TrySetResult(), null);
+            await changed.Task;
+        }
     }
 }
