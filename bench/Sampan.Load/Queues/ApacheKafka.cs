@@ -1,4 +1,5 @@
 using Confluent.Kafka;
+using Confluent.Kafka.Admin;
 using Sampan.Load.Regions;
 using Sampan.TestSupport.Processes;
 
@@ -10,6 +11,7 @@ internal static class ApacheKafka
     /// <summary>The script that starts a server.</summary>
     public const string Program = "kafka-server-start.sh";
 
+    private const int TopicAttemptsMax = 100;
     private const int ClientPorts = 330, ControllerPorts = 340;
 
     /// <summary>Starts the servers, and waits until they know each other.</summary>
@@ -45,11 +47,34 @@ internal static class ApacheKafka
             await run.WaitAsync(TimeSpan.FromSeconds(1));
         }
 
-        // Kafka confirms a topic before all servers know it, and a consumer that asks too early fails.
         return new KafkaBroker(servers, () => processes.CpuSeconds)
         {
-            AwaitTopic = () => run.WaitAsync(TimeSpan.FromSeconds(2)),
+            AwaitTopic = workload => AwaitTopicAsync(servers, workload, run),
         };
+    }
+
+    // Kafka confirms a topic before all servers know it, and a consumer that asks too early fails. Only the leader of a
+    // partition returns its offset, and each server leads some partitions.
+    private static async Task AwaitTopicAsync(string servers, Workload workload, RegionRun run)
+    {
+        var partitions = Enumerable.Range(0, workload.Partitions).Select(partition => new TopicPartitionOffsetSpec
+        {
+            TopicPartition = new TopicPartition(workload.Topic, partition),
+            OffsetSpec = OffsetSpec.Latest(),
+        }).ToList();
+        for (var attempt = 1; ; attempt++)
+        {
+            try
+            {
+                using var admin = KafkaClients.CreateAdmin(servers);
+                await admin.ListOffsetsAsync(partitions).WaitAsync(run.Cancellation);
+                return;
+            }
+            catch (KafkaException) when (attempt < TopicAttemptsMax)
+            {
+                await run.WaitAsync(TimeSpan.FromMilliseconds(200));
+            }
+        }
     }
 
     private static string AddressOf(int port) => new Uri(ServerCluster.UrlOf(port)).Authority;

@@ -6,7 +6,7 @@ namespace Sampan.Load.Queues;
 internal sealed class KafkaBroker(string servers, Func<double> cpuSeconds) : IBroker
 {
     /// <summary>Waits until all servers know a new topic.</summary>
-    public Func<Task> AwaitTopic { get; init; } = () => Task.CompletedTask;
+    public Func<Workload, Task> AwaitTopic { get; init; } = _ => Task.CompletedTask;
 
     /// <inheritdoc/>
     public double ReadCpuSeconds() => cpuSeconds();
@@ -16,7 +16,7 @@ internal sealed class KafkaBroker(string servers, Func<double> cpuSeconds) : IBr
         Workload workload, Action<ReadOnlyMemory<byte>> handler, CancellationToken cancellation)
     {
         await KafkaClients.CreateTopicAsync(servers, workload.Topic, workload.Partitions, cancellation);
-        await AwaitTopic();
+        await AwaitTopic(workload);
         return new KafkaTopic(servers, workload, handler);
     }
 

@@ -16,7 +16,7 @@ internal sealed class BusyAccounts(RegionRun run, RegionCluster cluster, KeyValu
     private const string Random3 = "Random payments with a fee", Merchant = "One merchant and one fee account";
     private const string Random2 = "Random transfers", Pair = "Two accounts that pay each other";
     private const string Read = "The same, with ten reads of each a second";
-    private const string Overload = "One merchant at twice that rate";
+    private const string Overload = "One merchant, overloaded";
 
     // The accounts of each letter have a region.
     private readonly byte[][][] _keys =
