@@ -44,7 +44,9 @@ internal readonly record struct ReleaseDefaults
     }
 
     /// <summary>Whether these defaults select the newer behavior in a case.</summary>
-    public bool Has(DefaultCase defaultCase) => Includes(DefaultCaseTable.ReleaseOf(defaultCase));
+    public bool Has(DefaultCase defaultCase) =>
+        defaultCase is not (DefaultCase.EmptyStores or DefaultCase.LockOnPermanentKey or DefaultCase.TlsErrorAtStart)
+        && _releasesAfterFirst >= 0;
 
     /// <summary>Compares two settings. To select a behavior, call <see cref="Has"/> instead.</summary>
     public bool Includes(ReleaseDefaults other) => _releasesAfterFirst >= other._releasesAfterFirst;

@@ -6,8 +6,6 @@ using Sampan.Etcd.Machine;
 using Sampan.GroupAccess;
 using Sampan.Health;
 using Sampan.MultiRaft.Abstractions;
-using Sampan.Queue.Catalog;
-using Sampan.Queue.Hosting;
 using Sampan.Server.Alarms;
 using Sampan.Server.Health;
 using Sampan.Server.Parts;
@@ -87,24 +85,8 @@ internal sealed class UpgradePart(MemberCore member, StoreAlarms keys) : ServerP
     private async Task<JsonNode?> DescribeAsync(Feature feature, CancellationToken cancellation)
     {
         var members = new LocalChannel(EtcdGroup.Id, member.Host).Group.Status.Configuration;
-        var placement = member.Regions.Replicas.State;
-        var obstacle = (feature == Feature.KeyExpiry && placement.AreRegionsUpgraded)
-            || (feature == Feature.RuleInheritance && placement.HasInheritance)
-            || (feature == Feature.Transactions && member.Regions.Transactions.IsInUse)
-            || (feature == Feature.IfPresent && member.Regions.Presence.IsInUse)
-            || (feature == Feature.SharedKeys && member.Regions.Sharing.IsInUse)
-            || (feature == Feature.SharedNumbers && member.Regions.Numbers.IsInUse)
-            || (feature == Feature.Ranges && member.Regions.Ranges.IsInUse)
-            || (feature == Feature.KeyMessages && member.Regions.Messages.IsInUse)
-            || (feature == Feature.TopicSettings && member.Queue.Settings.AreExtended)
-            || (feature == Feature.TopicCompaction && CompactionJob.IsInUse(member.Queue))
-            || (feature == Feature.OffsetJumps && member.Queue.Skips.HasJumped)
-            || (feature == Feature.PartitionLives && member.Queue.Catalog.View.Format >= CatalogState.LivesFormat)
-            || ((feature == Feature.ConsumerProtocol || feature == Feature.KafkaListeners)
-                && member.Queue.Catalog.View.Format > 1)
-            ? null
-            : await member.Host.Features.FindObstacleAsync(feature, members, member.Text.NameOf, cancellation)
-                .ConfigureAwait(false);
+        var obstacle = await member.Host.Features.FindObstacleAsync(feature, members, member.Text.NameOf, cancellation)
+            .ConfigureAwait(false);
         return new JsonObject { ["name"] = feature.Name, ["obstacle"] = obstacle?.Message };
     }
 }
