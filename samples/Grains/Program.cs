@@ -10,7 +10,6 @@ using Sampan;
 var builder = WebApplication.CreateBuilder(args);
 builder.Services.AddSampanClient(options =>
 {
-    options.Defaults = "0.4";
     options.Addresses = (builder.Configuration["Cluster"] ?? "http://127.0.0.1:2379").Split(',');
     options.RequestTimeout = TimeSpan.FromSeconds(20);
 });

@@ -11,7 +11,7 @@ var builder = Host.CreateApplicationBuilder(args);
 builder.Services
     .AddEtcdClient(
         builder.Configuration["Cluster"] ?? "http://127.0.0.1:2379",
-        options => (options.Defaults, options.SessionTtl) = ("0.4", TimeSpan.FromSeconds(5)))
+        options => options.SessionTtl = TimeSpan.FromSeconds(5))
     .AddLeaderService<InvoiceSender>("invoices")
     .AddSingleton(new Receiver("sent.txt"));
 builder.Build().Run();

@@ -1,5 +1,5 @@
 var builder = WebApplication.CreateBuilder(args);
-builder.AddSampan(options => options.Defaults = "0.4").AddGroup(1, Stock.Commands);
+builder.AddSampan().AddGroup(1, Stock.Commands);
 builder.Services.AddHealthChecks().AddSampan();
 
 var app = builder.Build();

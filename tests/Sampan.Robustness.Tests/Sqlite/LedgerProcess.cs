@@ -56,7 +56,7 @@ internal sealed class LedgerProcess(ulong store, string dataPath) : IDisposable
     public void Start(IEnumerable<string> settings) => _process = new ChildProcess(new ProcessStartInfo(
         $"{_folder}/Ledger",
         [
-            $"--Sampan:Store={store}", $"--Sampan:DataPath={dataPath}", "--Sampan:Defaults=0.4", .. settings,
+            $"--Sampan:Store={store}", $"--Sampan:DataPath={dataPath}", .. settings,
             $"--Kestrel:Endpoints:Web:Url={Url}", $"--Kestrel:Endpoints:Groups:Url=http://{GrpcAddress}",
             "--Kestrel:Endpoints:Groups:Protocols=Http2", "--Logging:LogLevel:Microsoft=Warning",
         ])
