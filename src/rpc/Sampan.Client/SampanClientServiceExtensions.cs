@@ -69,11 +69,7 @@ public static class SampanClientServiceExtensions
             return new SampanClient(
                 options.Addresses.Select(address => new StoreEndpoint(
                     address, factory.CreateClient<Groups.GroupsClient>(NameOf(address)), options.CreateHeaders())),
-                options with
-                {
-                    LearnsMembers = options.LearnsMembers && grpc is null,
-                    Defaults = options.Defaults ?? provider.GetService<ServiceDefaults>()?.Release,
-                },
+                options with { LearnsMembers = options.LearnsMembers && grpc is null },
                 provider.GetService<TimeProvider>() ?? SampanClient.RealTime)
             {
                 Logger = provider.GetService<ILogger<SampanClient>>(),
@@ -101,9 +97,8 @@ public static class SampanClientServiceExtensions
 
     /// <summary>Adds a client unless the application has one. A later <c>AddSampanClient</c> replaces it.</summary>
     internal static IServiceCollection AddDefaultSampanClient(
-        this IServiceCollection services, Func<SampanClientOptions> options, string? defaults)
+        this IServiceCollection services, Func<SampanClientOptions> options)
     {
-        services.TryAddSingleton(new ServiceDefaults(defaults));
         services.TryAddSingleton<SampanClient>(new DefaultClient(options).Create);
         return services;
     }
@@ -115,6 +110,4 @@ public static class SampanClientServiceExtensions
         public SampanClient Create(IServiceProvider provider) =>
             new(options(), provider.GetService<TimeProvider>() ?? SampanClient.RealTime);
     }
-
-    private sealed record ServiceDefaults(string? Release);
 }

@@ -62,7 +62,7 @@ public static class SampanServicesExtensions
         // Before the registration, so that the first requests of callers have spans.
         builder.Services.AddEtcdClient(session)
             .AddSingleton(new ServiceName(service))
-            .AddDefaultSampanClient(() => ClientOptionsOf(session.Connection), session.Connection.Options.Defaults)
+            .AddDefaultSampanClient(() => ClientOptionsOf(session.Connection))
             .AddTelemetry(service)
             .AddSampanLocks()
             .AddSingleton<IHttpMessageHandlerBuilderFilter, ServiceDiscoveryFilter>()
@@ -112,7 +112,6 @@ public static class SampanServicesExtensions
     private static SampanClientOptions ClientOptionsOf(EtcdConnection cluster) => new()
     {
         Addresses = [.. cluster.Addresses.Select(address => address.GetLeftPart(UriPartial.Authority))],
-        Defaults = cluster.Options.Defaults,
         LearnsMembers = cluster.Options.LearnsMembers,
         UserName = cluster.Options.UserName,
         Password = cluster.Options.Password,
