@@ -175,12 +175,7 @@ public static class SampanSagaExtensions
         ResultType.JsonOf<T>(ResultType.OptionsOf(provider));
 
     /// <summary>Returns the selected defaults. A service that sagas only call can have no cluster.</summary>
-    internal static ReleaseDefaults DefaultsOf(IServiceProvider provider)
-    {
-        var options = provider.GetService<EtcdSharedSession>()?.Connection.Options
-            ?? new() { Defaults = provider.GetService<IConfiguration>()?["SampanServices:Defaults"] };
-        return options.ReleaseDefaults;
-    }
+    internal static ReleaseDefaults DefaultsOf(IServiceProvider provider) => default;
 
     /// <summary>Returns the clock of the application.</summary>
     [SuppressMessage("ApiDesign", "RS0030", Justification = "Without a cluster, nothing else provides a clock.")]

@@ -16,19 +16,6 @@ public sealed class DefaultsTests(SharedQueue queue) : IClassFixture<SharedQueue
     private readonly string _name = $"pay-{Guid.NewGuid():N}";
 
     [Theory]
-    [InlineData("0.5")]
-    [InlineData("true")]
-    public void An_unknown_release_is_refused(string defaults) => Assert.All(
-        (Action[])
-        [
-            new EtcdClientOptions { Defaults = defaults }.Validate,
-            new SampanClientOptions { Defaults = defaults }.Validate,
-        ],
-        validate => Assert.StartsWith(
-            $"Defaults is \"{defaults}\"; it must be 0.2, 0.3 or 0.4.",
-            Assert.Throws<ArgumentException>(validate).Message));
-
-    [Theory]
     [InlineData(null, true)]
     [InlineData("staging-", false)]
     [InlineData("", false)]

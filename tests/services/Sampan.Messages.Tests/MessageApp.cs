@@ -30,7 +30,7 @@ internal sealed class MessageApp : IAsyncDisposable
         builder.Configuration["SampanServices:TopicPrefix"] = environment?.Prefix;
         builder.Logging.AddProvider(Log);
         var root = environment?.Root ?? "/sampan";
-        builder.Services.AddEtcdClient(queue.Server.Endpoint, etcd => (etcd.Root, etcd.Defaults) = (root, defaults))
+        builder.Services.AddEtcdClient(queue.Server.Endpoint, etcd => etcd.Root = root)
             .AddSingleton(this).AddSingleton(new ServiceName("shop"));
         add(builder.Services);
         _host = builder.Build();

@@ -17,7 +17,7 @@ internal static class OutboxApp
 
     public static IServiceCollection Add(SharedQueue queue, string? defaults = null) => new ServiceCollection()
         .AddSingleton<IConfiguration>(new ConfigurationManager { ["SampanServices:Kafka"] = queue.Server.KafkaAddress })
-        .AddLogging().AddEtcdClient(queue.Server.Endpoint, options => options.Defaults = defaults)
+        .AddLogging().AddEtcdClient(queue.Server.Endpoint)
         .AddOutbox<BankContext>();
 
     public static void Configure(DbContextOptionsBuilder options, Bank bank) => bank.Configure(options, retries: false)

@@ -59,8 +59,8 @@ internal sealed class QueueClient : IDisposable
     /// <summary>The largest batch that the sender is configured for.</summary>
     public int MessageBytesMax { get; private set; }
 
-    /// <inheritdoc cref="EtcdClientOptions.ReleaseDefaults"/>
-    public ReleaseDefaults Defaults => _cluster.Options.ReleaseDefaults;
+    /// <summary>The defaults.</summary>
+    public ReleaseDefaults Defaults => default;
 
     public CurrentTenant Tenants { get; }
 

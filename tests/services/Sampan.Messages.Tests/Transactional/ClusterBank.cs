@@ -33,8 +33,7 @@ internal sealed class ClusterBank(SharedQueue queue, Bank bank) : IAsyncDisposab
                 builder.Configuration["SampanServices:Kafka"] = queue.Server.KafkaAddress;
                 builder.Configuration["SampanServices:TopicPrefix"] = Prefix;
                 builder.Logging.AddProvider(Log);
-                builder.Services.AddEtcdClient(
-                    queue.Server.Endpoint, etcd => (etcd.Root, etcd.Defaults) = ($"/{Prefix}", Defaults));
+                builder.Services.AddEtcdClient(queue.Server.Endpoint, etcd => etcd.Root = $"/{Prefix}");
                 TestedBank.AddDatabase(builder.Services, bank, Configure)
                     .AddSingleton(Script).AddSingleton(new ServiceName("bank"));
                 add?.Invoke(builder.Services);
