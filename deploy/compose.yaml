@@ -14,7 +14,6 @@ x-member: &member
   secrets: [alarms.json]
 
 x-settings: &settings
-  SAMPAN_DEFAULTS: "0.4"
   SAMPAN_LISTEN_PEER_URLS: http://0.0.0.0:2380
   SAMPAN_INITIAL_CLUSTER: a=http://a:2380,b=http://b:2380,c=http://c:2380
   SAMPAN_LISTEN_KAFKA_ADDRESS: 0.0.0.0:9092,host=0.0.0.0:9093

@@ -108,7 +108,6 @@ spec:
             - --listen-client-urls=http://0.0.0.0:2379
             - --advertise-client-urls=http://$(POD_NAME).sampan.$(POD_NAMESPACE).svc:2379
             - --listen-kafka-address=0.0.0.0:9092
-            - --defaults=0.4
             - --alarm-file=/run/sampan/alarms/alarms.json
             - --listen-peer-urls=http://0.0.0.0:2380
             - --initial-advertise-peer-urls=http://$(POD_NAME).sampan:2380

@@ -1,7 +1,6 @@
 # Settings of a member. `sampan server --help` lists all of them.
 # Without changes, they are for a cluster of one member that only programs on this machine reach.
 data-dir: /var/lib/sampan
-defaults: "0.4"
 
 # For a cluster of three, remove the # from the lines below on all machines. Each has its own name and its own address.
 #name: a

@@ -9,8 +9,6 @@ internal sealed class DefaultsOption : Option<string?>
 {
     private const string Variable = $"{Settings.Prefix}DEFAULTS";
 
-    private string? _fileProblem;
-
     /// <summary>Creates it for a command.</summary>
     /// <param name="effect">What the command does with the defaults of that release.</param>
     /// <param name="release">The release that changed the command; by default 0.3.</param>
@@ -20,8 +18,7 @@ internal sealed class DefaultsOption : Option<string?>
         var since = release ?? ReleaseDefaults.Release03;
         Description = $"The release whose defaults apply; also {Variable}. {since} {effect}.";
         HelpName = "release";
-        DefaultValueFactory = _ => Environment.GetEnvironmentVariable(Variable)?.Trim().Trim('"', '\'')
-            is { Length: > 0 } text ? text : ReadFile();
+        DefaultValueFactory = _ => Environment.GetEnvironmentVariable(Variable)?.Trim().Trim('"', '\'');
         Validators.Add(parsed =>
         {
             if (parsed.GetValueOrDefault<string?>() is { } text && !ReleaseDefaults.IsValid(text))
@@ -40,29 +37,6 @@ internal sealed class DefaultsOption : Option<string?>
     public bool Has(DefaultCase defaultCase, ParseResult parsed)
     {
         var release = parsed.GetValue(this);
-        if (_fileProblem is not null)
-        {
-            parsed.InvocationConfiguration.Error.WriteLine($"Warning: the defaults of 0.2 apply. {_fileProblem}");
-            _fileProblem = null;
-        }
-
         return ReleaseDefaults.Of(release).Has(defaultCase);
-    }
-
-    // A command on a member's machine follows that member.
-    private string? ReadFile()
-    {
-        var path = Environment.GetEnvironmentVariable(Settings.FileVariable);
-        var none = new Dictionary<string, string>(StringComparer.Ordinal);
-        try
-        {
-            return Settings.Gather(none, none, path)["defaults"];
-        }
-        catch (SettingException exception)
-        {
-            // The backup timer also runs on machines that have no member.
-            _fileProblem = File.Exists(path) ? exception.Message : null;
-            return null;
-        }
     }
 }

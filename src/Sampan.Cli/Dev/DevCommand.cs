@@ -98,6 +98,8 @@ internal static class DevCommand
                 .Select(other => $"{NameOf(other)}={Url(port + offsets[other] + 1)}")),
             ["initial-cluster-token"] = Token,
             ["enable-ui"] = "true",
+            // An application that is written for a larger cluster also runs against this one.
+            [KafkaSettings.RequireReplicas] = "false",
         };
         if (kafkaPort != 0)
         {

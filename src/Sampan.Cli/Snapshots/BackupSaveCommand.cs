@@ -1,6 +1,5 @@
 using System.CommandLine;
 using System.Globalization;
-using Sampan.Base;
 using Sampan.Cli.Commands;
 using Sampan.Cli.Connections;
 using Sampan.Cli.Output;
@@ -31,9 +30,11 @@ internal static class BackupSaveCommand
             allowsNever: true);
         var messages = new Option<bool>("--messages")
         {
-            Description = "Saves all messages and consumer offsets, not only delayed messages and dead letters.",
+            Description = "Saves all messages and consumer offsets. With --messages=false, the backup has only "
+                + "delayed messages and dead letters.",
+            DefaultValueFactory = _ => true,
         };
-        var (keep, defaults) = (KeepOption(), new DefaultsOption("turns on --messages"));
+        var keep = KeepOption();
         var command = new ExplainedCommand(
             "save",
             "Saves a backup of a running cluster.",
@@ -47,7 +48,7 @@ internal static class BackupSaveCommand
               sampan backup save - | gzip > cluster.backup.gz
             """)
         {
-            file, messages, alarm, keep, defaults,
+            file, messages, alarm, keep,
         };
         connection.AddTo(command);
         command.SetAction(async (parsed, cancellation) =>
@@ -59,8 +60,9 @@ internal static class BackupSaveCommand
                 return await Running.FailAsync(console, mistake);
             }
 
-            var savesMessages = defaults.ValueOf(messages, DefaultCase.MessagesInBackup, parsed);
-            var save = new Request(path, savesMessages, parsed.GetValue(messages), parsed.GetValue(keep));
+            var savesMessages = parsed.GetValue(messages);
+            var needsMessages = savesMessages && parsed.GetResult(messages) is { Implicit: false };
+            var save = new Request(path, savesMessages, needsMessages, parsed.GetValue(keep));
             var code = await connection.RunClientAsync(
                 parsed, client => SaveAsync(client, save, console, cancellation));
             if (parsed.GetValue(alarm) is not { } limit)

@@ -1,7 +1,6 @@
 using System.CommandLine;
 using System.Globalization;
 using Sampan.Backups;
-using Sampan.Base;
 using Sampan.Cli.Commands;
 using Sampan.Cli.Serving;
 using Sampan.Etcd.Machine.Backup;
@@ -19,7 +18,7 @@ internal static class SnapshotRestoreCommand
     private const string Token = "initial-cluster-token";
 
     private static readonly string[] _names =
-        ["name", "data-dir", "initial-cluster", "initial-advertise-peer-urls", Token, "defaults"];
+        ["name", "data-dir", "initial-cluster", "initial-advertise-peer-urls", Token];
 
     /// <summary>Creates the command.</summary>
     public static Command Create(bool isBackup = false)
@@ -122,13 +121,7 @@ internal static class SnapshotRestoreCommand
     // Two restores of a file with the same settings have the same IDs, so their members would accept each other.
     private static string? FindReusedToken(Settings settings, InitialMember member)
     {
-        if (!ReleaseDefaults.IsValid(settings["defaults"]))
-        {
-            return settings.Wrong("defaults", ReleaseDefaults.Allowed).Message;
-        }
-
-        var needsToken = DefaultsOf(settings).Has(DefaultCase.RestoreWithoutToken) && member.Members.Count > 1;
-        if (needsToken && !IsFlag(settings, Token))
+        if (member.Members.Count > 1 && !IsFlag(settings, Token))
         {
             return $"--{Token} is missing. Choose a token that no earlier restore has used, such as the date and time. "
                 + "Pass it to the restore of each member, and put it into their settings.";
@@ -136,8 +129,6 @@ internal static class SnapshotRestoreCommand
 
         return null;
     }
-
-    private static ReleaseDefaults DefaultsOf(Settings settings) => ReleaseDefaults.Of(settings["defaults"]);
 
     private static bool IsFlag(Settings settings, string name) =>
         settings.IsGiven(name) && string.Equals(settings.SourceOf(name), $"--{name}", StringComparison.Ordinal);
@@ -165,8 +156,7 @@ internal static class SnapshotRestoreCommand
             var settings = read();
             var restore = new MemberRestore(new OsFileSystem(), InitialMember.From(settings))
             {
-                RequiresSavedMembers = !from.IsOnce && DefaultsOf(settings).Has(DefaultCase.RestoreWithOtherMembers)
-                    && !IsFlag(settings, "initial-cluster"),
+                RequiresSavedMembers = !from.IsOnce && !IsFlag(settings, "initial-cluster"),
                 SkippedOffsets = KafkaSettings.ReadSkippedOffsets(settings),
             };
             var (done, failure) = (string.Empty, DirectoryFailures.Of(from.Path, restore.Check));

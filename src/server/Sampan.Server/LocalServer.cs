@@ -42,6 +42,8 @@ public sealed class LocalServer : IAsyncDisposable
             ["data-dir"] = dataPath,
             ["listen-client-urls"] = Endpoint,
             [KafkaSettings.Listen] = KafkaAddress,
+            // An application that is written for three members also runs against this one.
+            [KafkaSettings.RequireReplicas] = "false",
             // Without other members, no vote can be late, so the cluster can begin sooner.
             ["heartbeat-interval"] = "20",
             ["election-timeout"] = "100",

@@ -36,12 +36,10 @@ public sealed class MemberStart(ServerOptions given, IFileSystem files, TimeProv
             HasGivenIds = stored?.ClusterId == given.ClusterId && self == given.Self,
             IsOnlyFounder = stored?.ClusterId == ClusterMember.ClusterIdOf([self]),
             HasUnannouncedAddress = peers.Length > 0 && !former.HasAddressOf(self),
-            HasAddressOfPeer = peers.Any(self.HasAddressOf),
             IsRenamed = !string.Equals(former.Name, self.Name, StringComparison.Ordinal),
-            ListsOthers = listed.Length > 0,
             ListsPeer = listed.Any(one => peers.Any(one.HasAddressOf)),
         };
-        return facts.Decide(given.Defaults) switch
+        return facts.Decide() switch
         {
             StartPath.AsGiven => given,
             StartPath.Join => await new ClusterJoin(given, time, logger, AskAsync).JoinAsync(cancellation)

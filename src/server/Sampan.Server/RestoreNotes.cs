@@ -1,5 +1,4 @@
 using Sampan.Etcd.Machine.Backup;
-using Sampan.Server.Options;
 
 namespace Sampan.Server;
 
@@ -11,7 +10,8 @@ internal static class RestoreNotes
     /// <summary>Says where offsets continue, and what that costs.</summary>
     public static string OfOffsets(long? skipped) => skipped switch
     {
-        null => KafkaSettings.SkipAdvice,
+        null => "Offsets jump to the time in microseconds. Applications that divide offsets into ranges, such as Spark "
+            + "and Trino, then never reach new messages, and tools show a huge lag.",
         0 => "Partitions continue at their ends, so new messages get the offsets of lost ones. Clients with leader "
             + "epochs notice that. Restart other consumers and reset the offsets that are stored elsewhere, or set "
             + "kafka-skip-offsets above the number of lost messages.",

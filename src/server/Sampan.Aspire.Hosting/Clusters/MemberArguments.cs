@@ -24,7 +24,7 @@ internal static class MemberArguments
             + (inside.Exists ? FormattableString.Invariant($",containers=127.0.0.1:{inside.Port}") : null);
         string[] all =
         [
-            _program, "server", "--enable-ui",
+            _program, "server", "--enable-ui", "--kafka-require-replicas=false",
             "--name", member.Name,
             "--data-dir", Path.Combine(folder, member.Name),
             "--listen-client-urls", member.ClientEndpoint.Url,

@@ -1,5 +1,3 @@
-using Sampan.Base;
-
 namespace Sampan.Server.Members;
 
 /// <summary>
@@ -26,20 +24,14 @@ internal readonly record struct StartFacts
     /// <summary>Whether the member has peers, and has recorded another address for itself than the given one.</summary>
     public bool HasUnannouncedAddress { get; init; }
 
-    /// <summary>Whether the given address is the recorded one of another member.</summary>
-    public bool HasAddressOfPeer { get; init; }
-
     /// <summary>Whether the given name differs from the recorded one.</summary>
     public bool IsRenamed { get; init; }
-
-    /// <summary>Whether <c>initial-cluster</c> has another member.</summary>
-    public bool ListsOthers { get; init; }
 
     /// <summary>Whether <c>initial-cluster</c> has the recorded address of another member.</summary>
     public bool ListsPeer { get; init; }
 
     /// <summary>Decides how the member starts.</summary>
-    public StartPath Decide(ReleaseDefaults defaults) => this switch
+    public StartPath Decide() => this switch
     {
         { HasStore: false, IsNew: true } => StartPath.AsGiven,
         { HasStore: false } => StartPath.Join,
@@ -49,11 +41,8 @@ internal readonly record struct StartFacts
         { HasUnannouncedAddress: false } => StartPath.Resume,
 
         // While the original is stopped, a copy would take its place. Only the settings can tell it from a move.
-        { IsRenamed: true, HasAddressOfPeer: true } => StartPath.RenamedCopy,
-        { IsRenamed: true, ListsPeer: false } => StartPath.RenamedCopy,
-        { IsRenamed: true } when defaults.Has(DefaultCase.RenamedMemberCopy) => StartPath.RenamedCopy,
-        { ListsPeer: false, ListsOthers: true } => StartPath.LoneCopy,
-        { ListsPeer: false } when defaults.Has(DefaultCase.LoneMemberCopy) => StartPath.LoneCopy,
+        { IsRenamed: true } => StartPath.RenamedCopy,
+        { ListsPeer: false } => StartPath.LoneCopy,
         _ => StartPath.Resume,
     };
 }

@@ -1,6 +1,5 @@
 using System.Text.Json.Nodes;
 using Microsoft.AspNetCore.Http;
-using Sampan.Base;
 using Sampan.Composition;
 using Sampan.Etcd.Machine;
 using Sampan.GroupAccess;
@@ -29,10 +28,7 @@ internal sealed class UpgradePart(MemberCore member, StoreAlarms keys) : ServerP
     public override IEnumerable<StoreJob> DeclareJobs()
     {
         yield return StoreJob.Every(TimeSpan.FromSeconds(2), "find a hold", NoteHoldAsync) with { IsOptional = true };
-        if (member.Options.Defaults.Has(DefaultCase.AutomaticUpgradeHold))
-        {
-            yield return StoreJob.Every(TimeSpan.FromMilliseconds(500), "hold back new formats", HoldAsync);
-        }
+        yield return StoreJob.Every(TimeSpan.FromMilliseconds(500), "hold back new formats", HoldAsync);
     }
 
     /// <inheritdoc/>

@@ -27,10 +27,9 @@ public static class KafkaSettings
     /// <summary>The setting with the number of offsets that a partition skips after a loss of messages.</summary>
     public const string SkipOffsets = "kafka-skip-offsets";
 
-    /// <summary>Says what a jump costs, and how to avoid it.</summary>
-    public const string SkipAdvice = $"Without defaults 0.4 or a number for {SkipOffsets}, offsets jump to "
-        + "the time in microseconds. Applications that divide offsets into ranges, such as Spark and Trino, then never "
-        + "reach new messages, and tools show a huge lag.";
+    /// <summary>Says where offsets continue after a loss of messages, and what consumers need then.</summary>
+    public const string SkipAdvice = $"Unless {SkipOffsets} is set, new messages get the offsets of lost ones. Clients "
+        + "with leader epochs notice that. Restart other consumers, and reset the offsets that are stored elsewhere.";
 
     /// <summary>The port at which Kafka clients look for a server.</summary>
     public const int DefaultPort = 9092;
@@ -45,7 +44,7 @@ public static class KafkaSettings
     internal const string GroupRetention = "kafka-group-retention";
 
     /// <summary>The setting that refuses topics which ask for more replicas than the cluster has.</summary>
-    internal const string RequireReplicas = "kafka-require-replicas";
+    public const string RequireReplicas = "kafka-require-replicas";
 
     /// <summary>The setting with the session timeout of consumers with <c>group.protocol=consumer</c>.</summary>
     internal const string SessionTimeout = "kafka-session-timeout";
@@ -92,11 +91,6 @@ public static class KafkaSettings
     {
         const long CountMax = 1_000_000_000_000;
         var text = settings[SkipOffsets];
-        if (text.Length == 0)
-        {
-            return settings.Defaults.Has(DefaultCase.OffsetsAfterLoss) ? 0 : null;
-        }
-
         if (text is "clock")
         {
             return null;

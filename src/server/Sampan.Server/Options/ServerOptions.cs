@@ -1,6 +1,5 @@
 using System.ComponentModel;
 using System.Net;
-using Sampan.Base;
 using Sampan.Etcd.Runtime.Maintenance;
 using Sampan.Io;
 using Sampan.Transport.Tls;
@@ -161,9 +160,6 @@ public sealed record ServerOptions
     /// <summary>Whether the member compacts the history when the quota or the memory limit is near.</summary>
     internal bool CompactsNearLimit { get; init; } = true;
 
-    /// <summary>The defaults that the member has selected.</summary>
-    internal ReleaseDefaults Defaults { get; init; }
-
     /// <summary>The origins of the web pages that may use the JSON API; <c>*</c> for all.</summary>
     public IReadOnlyList<string> Origins { get; init; } = [];
 
@@ -299,7 +295,6 @@ public sealed record ServerOptions
                 is var hashes && hashes > TimeSpan.Zero ? hashes : null,
             Retention = RetentionSettings.Read(settings),
             CompactsNearLimit = !settings.IsGiven("auto-compaction-retention"),
-            Defaults = settings.Defaults,
             Jwt = JwtSettings.Read(settings),
             IgnoredVariables = settings.Ignored,
             QuotaBytes = quota == 0 ? MemoryBudget.OfProcess().QuotaBytes : quota < 0 ? long.MaxValue : quota,
@@ -526,9 +521,7 @@ public sealed record ServerOptions
         KafkaGroupRetention = KafkaSettings.ReadGroupRetention(settings),
         KafkaSkippedOffsets = KafkaSettings.ReadSkippedOffsets(settings),
         KafkaProducersMax = reader.Number(KafkaSettings.Producers, 0, int.MaxValue),
-        KafkaRequiresReplicas = settings.IsGiven(KafkaSettings.RequireReplicas)
-            ? reader.Switch(KafkaSettings.RequireReplicas)
-            : settings.Defaults.Has(DefaultCase.TooFewReplicas),
+        KafkaRequiresReplicas = reader.Switch(KafkaSettings.RequireReplicas),
         KafkaDefaultPartitions = (int)reader.Number(KafkaSettings.Partitions, 0, KafkaSettings.PartitionsMax),
         KafkaRebalanceDelay =
             TimeSpan.FromMilliseconds(reader.Milliseconds(KafkaSettings.RebalanceDelay, 0, 60_000)),

@@ -1,5 +1,4 @@
 using System.ComponentModel;
-using Sampan.Base;
 
 namespace Sampan.Server.Options;
 
@@ -35,11 +34,6 @@ public sealed class Settings
     [
         new() { Name = "name", Default = "default", Help = "This member's name, unique in the cluster." },
         new() { Name = "data-dir", Default = "", Help = "Data directory; NAME.sampan by default." },
-        new()
-        {
-            Name = "defaults", Default = "0.2",
-            Help = $"The release whose defaults apply: {ReleaseDefaults.Allowed}. Later ones are safer.",
-        },
         new()
         {
             Name = "zone", Default = "",
@@ -99,13 +93,13 @@ public sealed class Settings
         },
         new()
         {
-            Name = KafkaSettings.RequireReplicas, Default = "false", IsSwitch = true,
-            Help = "Refuse a topic that asks for more replicas than the cluster has, instead of warning.",
+            Name = KafkaSettings.RequireReplicas, Default = "true", IsSwitch = true,
+            Help = "Refuse a topic that asks for more replicas than the cluster has; false: only warn.",
         },
         new()
         {
-            Name = KafkaSettings.SkipOffsets, Default = "",
-            Help = "Offsets to skip after a restore, recovery or rescue: 0 with defaults 0.4, otherwise clock.",
+            Name = KafkaSettings.SkipOffsets, Default = "0",
+            Help = "Offsets to skip after a restore, recovery or rescue; clock: they jump to the time.",
         },
         new()
         {
@@ -321,11 +315,6 @@ public sealed class Settings
             pair => pair.Value with { Value = pair.Value.Written ?? pair.Value.Value },
             StringComparer.Ordinal))
         { Ignored = Ignored };
-
-    /// <summary>The defaults that the settings select. Throws <see cref="SettingException"/>.</summary>
-    internal ReleaseDefaults Defaults => ReleaseDefaults.IsValid(this["defaults"])
-        ? ReleaseDefaults.Of(this["defaults"])
-        : throw Wrong("defaults", ReleaseDefaults.Allowed);
 
     /// <summary>Returns the value of a setting, or its default.</summary>
     public string this[string name] => _given.TryGetValue(name, out var given)

@@ -1,4 +1,3 @@
-using Sampan.Base;
 using Sampan.Composition;
 using Sampan.Etcd;
 using Sampan.Etcd.Machine;
@@ -61,7 +60,7 @@ internal sealed class EtcdPart : ServerPart, IRecordObserver, IDisposable
             Id = EtcdGroup.Id,
             Machines = new EtcdMachineFactory(
                 new EtcdMachineOptions { ClusterId = options.ClusterId, MemberId = options.MemberId },
-                new RevisionObservers(observers.Revisions, changes, Packages),
+                new RevisionObservers(observers.Revisions, changes),
                 observers.Leases,
                 observers.Users,
                 observers.Hashes,
@@ -73,9 +72,6 @@ internal sealed class EtcdPart : ServerPart, IRecordObserver, IDisposable
         Groups = [group];
         _hosted = [group, .. others];
     }
-
-    /// <summary>Knows whether Sampan's packages write keys.</summary>
-    public PackageWrites Packages { get; } = new();
 
     /// <summary>The options of the services.</summary>
     public EtcdServiceOptions Options { get; }
@@ -142,8 +138,7 @@ internal sealed class EtcdPart : ServerPart, IRecordObserver, IDisposable
         else if (options.CompactsNearLimit)
         {
             var history = new HistoryWatch(
-                groups, Packages, options.QuotaBytes, _member.Memory, Observers.Memory, _member.Logger,
-                options.Defaults.Has(DefaultCase.HistoryNearQuota));
+                groups, options.QuotaBytes, _member.Memory, Observers.Memory, _member.Logger);
             yield return StoreJob.Every(HistoryWatch.Interval, "limit the history", history.CheckAsync);
         }
 

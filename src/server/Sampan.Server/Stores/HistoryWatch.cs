@@ -10,19 +10,11 @@ using Sampan.Protocol.Etcd;
 namespace Sampan.Server.Stores;
 
 /// <summary>
-/// Compacts the older half of etcd's history before it fills the default quota or the memory. Each member does this,
-/// not only the leader, because members can have different limits and must apply all writes. If only etcd's
-/// clients write, the quota refuses puts as in etcd, because those clients can depend on the history. With the
-/// defaults of 0.3, the history never fills a quota.
+/// Compacts the older half of etcd's history before it fills the quota or the memory. Each member does this, not only
+/// the leader, because members can have different limits and must apply all writes.
 /// </summary>
 internal sealed class HistoryWatch(
-    IGroupDirectory groups,
-    PackageWrites packages,
-    long quotaBytes,
-    MemoryBudget budget,
-    MemoryAlarm memory,
-    ILogger logger,
-    bool compactsNearAnyQuota)
+    IGroupDirectory groups, long quotaBytes, MemoryBudget budget, MemoryAlarm memory, ILogger logger)
 {
     /// <summary>The interval between two checks. The free part of a default quota lasts longer.</summary>
     public static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(250);
@@ -30,10 +22,10 @@ internal sealed class HistoryWatch(
     // Below the level at which the quota becomes a problem.
     private const double BeginShare = 0.7;
 
-    // A quota that the administrator has chosen refuses puts as in etcd. Then only the memory counts, of which the
-    // process needs some for other purposes.
-    private readonly long _limitBytes = quotaBytes == budget.QuotaBytes ? quotaBytes
-        : Math.Min(budget.UsedBytesMax / 4 * 3, compactsNearAnyQuota ? quotaBytes : long.MaxValue);
+    // A quota that the administrator has chosen can exceed the memory, of which the process needs some for other
+    // purposes.
+    private readonly long _limitBytes =
+        quotaBytes == budget.QuotaBytes ? quotaBytes : Math.Min(budget.UsedBytesMax / 4 * 3, quotaBytes);
 
     /// <summary>Returns when the history is small enough. One caller at a time.</summary>
     public async Task CheckAsync(CancellationToken stopping)
@@ -61,8 +53,7 @@ internal sealed class HistoryWatch(
 
     // A small history stays, because watchers need it, and its loss would gain little.
     private bool IsTooLarge(HistorySize size) =>
-        ((compactsNearAnyQuota || packages.WereSeen)
-            && size.DataBytes >= BeginShare * _limitBytes && size.HistoryBytes > _limitBytes / 20)
+        (size.DataBytes >= BeginShare * _limitBytes && size.HistoryBytes > _limitBytes / 20)
         || (memory.IsActive && size.HistoryBytes > budget.UsedBytesMax / 20);
 
     private async Task<bool> TryCompactAsync(IRaftGroup group, HistorySize size, CancellationToken stopping)

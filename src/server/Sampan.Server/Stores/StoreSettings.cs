@@ -1,5 +1,4 @@
 using Microsoft.Extensions.Logging;
-using Sampan.Base;
 using Sampan.Composition;
 using Sampan.Etcd.Machine;
 using Sampan.Model;
@@ -32,7 +31,7 @@ internal static class StoreSettings
             AdvertisedAddress = AddressOf(options),
             Peers = PeersOf(options, static _ => true),
         },
-        RemembersExclusion = options.Defaults.Has(DefaultCase.RememberedExclusion),
+        RemembersExclusion = true,
         DataPath = Path.TrimEndingDirectorySeparator(Path.GetFullPath(options.DataPath)),
         SegmentBytes = options.SegmentBytes,
     };
@@ -112,8 +111,7 @@ internal static class StoreSettings
         FoundsAlone = options.FoundsAlone,
 
         // A restored cluster has another ID than its only founder computes after the loss of its disk.
-        YieldsToOtherClusters = options.FoundsAlone && options.Defaults.Has(DefaultCase.FounderDialedByOtherCluster)
-            && KnownMembers.Read(machine.Files, options.DataPath).Length == 0,
+        YieldsToOtherClusters = options.FoundsAlone && KnownMembers.Read(machine.Files, options.DataPath).Length == 0,
         Store = new StoreId(options.Self.Id),
         ClusterId = options.ClusterId,
         Incarnation = new Incarnation(machine.NextRandom(), machine.NextRandom()),

@@ -1,5 +1,4 @@
 using System.Text;
-using Sampan.Base;
 using Sampan.Cli.Tests;
 using Sampan.Health;
 using Sampan.TestClusters;
@@ -7,7 +6,7 @@ using Sampan.TestSupport;
 
 namespace Sampan.Server.Tests.Options;
 
-/// <summary>Purpose: one setting selects the safe behavior of a member and of its commands.</summary>
+/// <summary>Purpose: a member and its commands are safe without a setting.</summary>
 public sealed class DefaultsTests : IDisposable
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("sampan-defaults-").FullName;
@@ -15,20 +14,11 @@ public sealed class DefaultsTests : IDisposable
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
     [Fact]
-    public void A_single_setting_overrides_the_defaults()
+    public void A_topic_needs_its_replicas_unless_a_setting_says_otherwise()
     {
-        Assert.False(TestStore.From().KafkaRequiresReplicas);
-        Assert.True(TestStore.From(("defaults", "0.3")).KafkaRequiresReplicas);
-        Assert.True(TestStore.From(("defaults", "0.4")).KafkaRequiresReplicas);
-        Assert.False(TestStore.From(("defaults", "0.3"), ("kafka-require-replicas", "false")).KafkaRequiresReplicas);
+        Assert.True(TestStore.From().KafkaRequiresReplicas);
+        Assert.False(TestStore.From(("kafka-require-replicas", "false")).KafkaRequiresReplicas);
     }
-
-    [Theory]
-    [InlineData("server")]
-    [InlineData("backup save file")]
-    public async Task An_unknown_release_is_refused(string command) => Assert.Contains(
-        "--defaults is '3'; it must be 0.2, 0.3 or 0.4.",
-        (await CommandRun.OfAsync([.. command.Split(' '), "--defaults=3"])).Error);
 
     [Fact]
     [Trait("Level", "Slow")]
@@ -38,7 +28,6 @@ public sealed class DefaultsTests : IDisposable
         await File.WriteAllTextAsync(
             settings,
             """
-            defaults: 0.3
             initial-cluster-token: earlier
             initial-cluster: default=http://localhost:2380,b=http://localhost:2381
             """);
@@ -53,8 +42,8 @@ public sealed class DefaultsTests : IDisposable
     [Trait("Level", "Slow")]
     public async Task A_member_that_meets_an_earlier_release_holds_the_new_formats_back()
     {
-        var options = TestStore.OptionsOf(2, _folder, ("defaults", "0.3"));
-        await using var old = new TestStore(options[0] with { Defaults = ReleaseDefaults.Release02 });
+        var options = TestStore.OptionsOf(2, _folder);
+        await using var old = new TestStore(options[0]);
         await using var upgraded = new TestStore(options[1]);
         var known = string.Join(',', Feature.All.SkipLast(2).Select(feature => feature.Name));
         old.Server.Host.Questions.Answer(Question.Features, _ => Encoding.UTF8.GetBytes(known));

@@ -1,4 +1,3 @@
-using Sampan.Base;
 using Sampan.Server.Members;
 
 namespace Sampan.Server.Tests.Options;
@@ -6,10 +5,8 @@ namespace Sampan.Server.Tests.Options;
 /// <summary>Purpose: the rules of a start hold for every combination of its facts.</summary>
 public sealed class StartFactsTests
 {
-    private static readonly ReleaseDefaults[] _defaults = [ReleaseDefaults.Of("0.2"), ReleaseDefaults.Of("0.3")];
-
     // Only a directory with a store has members, and only a recorded peer can be listed or miss an address.
-    private static IEnumerable<StartFacts> All => Enumerable.Range(0, 1 << 10)
+    private static IEnumerable<StartFacts> All => Enumerable.Range(0, 1 << 8)
         .Select(bits => new StartFacts
         {
             HasStore = (bits & 1) != 0,
@@ -19,11 +16,9 @@ public sealed class StartFactsTests
             IsOnlyFounder = (bits & 16) != 0,
             HasUnannouncedAddress = (bits & 32) != 0,
             IsRenamed = (bits & 64) != 0,
-            ListsOthers = (bits & 128) != 0,
-            ListsPeer = (bits & 256) != 0,
-            HasAddressOfPeer = (bits & 512) != 0,
+            ListsPeer = (bits & 128) != 0,
         })
-        .Where(facts => facts is not ({ HasStore: false, HasMembers: true } or { ListsPeer: true, ListsOthers: false }))
+        .Where(facts => facts is not { HasStore: false, HasMembers: true })
         .Where(facts => facts is not { HasMembers: false, HasUnannouncedAddress: true });
 
     [Fact]
@@ -44,25 +39,16 @@ public sealed class StartFactsTests
         facts => facts is { IsNew: true, IsOnlyFounder: false } ? StartPath.OtherFounders : StartPath.Resume);
 
     [Fact]
-    public void A_copy_with_another_name_and_no_peer_never_starts() => AssertAll(
-        facts => facts is { HasUnannouncedAddress: true, IsRenamed: true, ListsPeer: false },
-        _ => StartPath.RenamedCopy);
+    public void A_copy_with_another_name_never_starts() => AssertAll(
+        facts => facts is { HasUnannouncedAddress: true, IsRenamed: true }, _ => StartPath.RenamedCopy);
 
     [Fact]
-    public void A_member_never_starts_with_the_directory_of_another_one() => AssertAll(
-        facts => facts is { HasUnannouncedAddress: true, IsRenamed: true, HasAddressOfPeer: true },
-        _ => StartPath.RenamedCopy);
-
-    [Fact]
-    public void With_the_defaults_of_0_3_an_unannounced_address_needs_the_name_and_a_peer() => Assert.All(
-        All.Where(facts => facts.HasUnannouncedAddress),
-        facts => Assert.Equal(
-            facts is { IsRenamed: false, ListsPeer: true }, facts.Decide(_defaults[1]) == StartPath.Resume));
+    public void A_copy_that_lists_no_peer_never_starts() => AssertAll(
+        facts => facts is { HasUnannouncedAddress: true, IsRenamed: false, ListsPeer: false }, _ => StartPath.LoneCopy);
 
     private static void AssertAll(Func<StartFacts, bool> applies, Func<StartFacts, StartPath> expected)
     {
         Assert.Contains(All, facts => applies(facts));
-        Assert.All(
-            All.Where(applies), facts => Assert.Equal([expected(facts)], _defaults.Select(facts.Decide).Distinct()));
+        Assert.All(All.Where(applies), facts => Assert.Equal(expected(facts), facts.Decide()));
     }
 }

@@ -6,7 +6,7 @@ using Sampan.TestClusters;
 
 namespace Sampan.Server.Tests.Stores;
 
-/// <summary>Purpose: old versions of keys fill neither the default quota nor the memory.</summary>
+/// <summary>Purpose: old versions of keys fill neither the quota nor the memory.</summary>
 [Trait("Level", "Slow")]
 public sealed class HistoryWatchTests : IDisposable
 {
@@ -15,23 +15,24 @@ public sealed class HistoryWatchTests : IDisposable
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
     [Theory]
-    [InlineData(4_000_000, null, "/staging/sagas/transfer/1", true)]
-    [InlineData(4_000_000, null, "/registry/jobs/default/report", false)]
-    [InlineData(4_000_000, null, "/sampan/alarms/cluster/quota", false)]
-    [InlineData(400_000_000, null, "key", true, true)]
-    [InlineData(24_000_000, "the memory is short", "key", true)]
+    [InlineData(4_000_000, 0, null, true)]
+    [InlineData(400_000_000, 1_000_000, null, true)]
+    [InlineData(400_000_000, 0, null, false)]
+    [InlineData(24_000_000, 0, "the memory is short", true)]
     public async Task Only_the_older_history_is_compacted_near_a_limit(
-        long memoryBytes, string? reason, string key, bool isCompacted, bool isAnyQuota = false)
+        long memoryBytes, long chosenQuota, string? reason, bool isCompacted)
     {
-        var options = TestStore.OptionsOf(1, _folder, ("quota-backend-bytes", "1000000"))[0];
+        var options = TestStore.OptionsOf(1, _folder, ("quota-backend-bytes", "1000000"))[0] with
+        {
+            CompactsNearLimit = false,
+        };
         await using var store = await new TestStore(options).StartAsync();
         using var logs = store.Lines.Factory();
         var (groups, budget) = (store.Server.Host.Groups, new MemoryBudget { TotalBytes = memoryBytes });
         Assert.NotNull(groups);
-        await store.PutAsync(key, "{}");
-        var (packages, memory) = (store.Server.Member.Etcd.Packages, new MemoryAlarm { Reason = reason });
-        var quota = isAnyQuota ? options.QuotaBytes : budget.QuotaBytes;
-        var watch = new HistoryWatch(groups, packages, quota, budget, memory, logs.CreateLogger("a"), isAnyQuota);
+        var quota = chosenQuota == 0 ? budget.QuotaBytes : chosenQuota;
+        var memory = new MemoryAlarm { Reason = reason };
+        var watch = new HistoryWatch(groups, quota, budget, memory, logs.CreateLogger("a"));
         var read = new RangeRequest { Key = ByteString.CopyFromUtf8("key") };
         for (var i = 0; i < (isCompacted ? 30 : 16); i++)
         {
