@@ -1,12 +1,12 @@
 using System.CommandLine;
 using System.Globalization;
 using System.Text;
-using Sampan.Base;
 using Sampan.Cli.Commands;
 using Sampan.Cli.Connections;
 using Sampan.Cli.Regions;
 using Sampan.Io;
 using Sampan.MultiRaft.Abstractions;
+using Sampan.Placement;
 using Sampan.Placement.Queries;
 using Sampan.Placement.Rules;
 using Sampan.Storage.Backups;
@@ -26,7 +26,6 @@ internal static class ExportCommand
             Description = "The file to write, or - for standard output. A file is replaced only by a complete one.",
         };
         var prefix = KeyArguments.Key("--prefix", "Exports only the keys with this prefix, and their rules.");
-        var defaults = new DefaultsOption("fails if the keys cannot be read at one point in time");
         var command = new ExplainedCommand(
             "export",
             "Exports keys, values and placement rules to a text file.",
@@ -42,7 +41,7 @@ internal static class ExportCommand
               sampan kv export - --prefix user/
             """)
         {
-            file, prefix, defaults,
+            file, prefix,
         };
         command.SetAction((parsed, cancellation) => connection.RunClientAsync(parsed, async client =>
         {
@@ -51,10 +50,10 @@ internal static class ExportCommand
             var keys = parsed.GetValue(prefix);
             var rules = await ReadRulesAsync(client, keys, console.Error, cancellation);
             var progress = new KeyProgress(console.Error, total: 0, new BootTimeProvider());
-            var mayScan = !defaults.Has(DefaultCase.InconsistentExport, parsed);
-            await using var exported = await ExportedKeys.OpenAsync(
-                client, keys, mayScan, console.Error, cancellation);
-            var lines = ListLinesAsync(exported, rules, progress);
+            await using var parts = client.Group(RegionNumber.ToGroup(RegionNumber.First).Value)
+                .ExportAsync(keys, cancellation).Select(KeyExport.Decode).GetAsyncEnumerator(cancellation);
+            var revision = await FreezeAsync(parts);
+            var lines = ListLinesAsync(ReadKeysAsync(parts), revision, rules, progress);
             if (parsed.GetValue(file) is "-")
             {
                 await foreach (var line in lines)
@@ -90,8 +89,38 @@ internal static class ExportCommand
         }
     }
 
+    // The member sends the first part, which has the highest revision, when it has frozen the keys.
+    private static async Task<ulong> FreezeAsync(IAsyncEnumerator<ExportPart> parts)
+    {
+        try
+        {
+            return await parts.MoveNextAsync()
+                ? parts.Current.Revision
+                : throw new IOException("The member has sent no export.");
+        }
+        catch (RaftException failure) when (failure.Code != RaftErrorCode.AccessDenied)
+        {
+            var advice = failure.Code == RaftErrorCode.Busy
+                ? "Try again later."
+                : "To save the keys that are available, use `sampan kv scan --with-expiry`.";
+            throw new IOException(
+                $"The keys cannot be read at one point in time: {failure.Message.TrimEnd('.')}. {advice}", failure);
+        }
+    }
+
+    private static async IAsyncEnumerable<KeyValue> ReadKeysAsync(IAsyncEnumerator<ExportPart> parts)
+    {
+        while (await parts.MoveNextAsync())
+        {
+            foreach (var found in parts.Current.Keys)
+            {
+                yield return found;
+            }
+        }
+    }
+
     private static async IAsyncEnumerable<string> ListLinesAsync(
-        ExportedKeys exported, PlacementRule[] rules, KeyProgress progress)
+        IAsyncEnumerable<KeyValue> keys, ulong revision, PlacementRule[] rules, KeyProgress progress)
     {
         var inherits = rules.Any(rule => rule.Inherited != RuleValues.None);
         yield return inherits ? KeyFile.InheritanceFormatLine : KeyFile.FirstLine;
@@ -101,7 +130,7 @@ internal static class ExportCommand
         }
 
         var hasExpiring = false;
-        await foreach (var found in exported.Keys)
+        await foreach (var found in keys)
         {
             if (found.ExpiresAt is { } end)
             {
@@ -118,7 +147,6 @@ internal static class ExportCommand
             progress.Add();
         }
 
-        var revision = await exported.ReadRevisionAsync();
         yield return KeyFile.RevisionStart + revision.ToString(CultureInfo.InvariantCulture);
         yield return KeyFile.LastLineOf(progress.Keys);
     }

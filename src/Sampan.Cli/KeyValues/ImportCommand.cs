@@ -1,5 +1,4 @@
 using System.CommandLine;
-using Sampan.Base;
 using Sampan.Cli.Commands;
 using Sampan.Cli.Connections;
 using Sampan.Cli.Regions;
@@ -29,7 +28,6 @@ internal static class ImportCommand
         {
             Description = "Applies the placement rules of the file even if the store already has keys.",
         };
-        var defaults = new DefaultsOption("refuses a second tab and quoted keys");
         var command = new ExplainedCommand(
             "import",
             "Imports keys and values from a file.",
@@ -47,19 +45,13 @@ internal static class ImportCommand
               sampan kv import keys.txt
             """)
         {
-            path, rules, defaults,
+            path, rules,
         };
         command.SetAction((parsed, cancellation) => connection.RunClientAsync(parsed, async client =>
         {
             var console = parsed.InvocationConfiguration;
             using var file = new KeyFile(parsed.GetValue(path) ?? string.Empty);
             file.Check(cancellation);
-            if (file.Doubt is { } doubt)
-            {
-                await console.Error.WriteLineAsync(
-                    defaults.Has(DefaultCase.DoubtfulImportFile, parsed) ? throw new IOException(doubt) : doubt);
-            }
-
             if (file.IsComplete)
             {
                 await RestoreAsync(client, file, parsed.GetValue(rules), console.Error, cancellation);
@@ -80,11 +72,10 @@ internal static class ImportCommand
         return command;
     }
 
-    // Users who may only write keys, and clusters with older members, can still import the keys.
+    // Users who may only write keys can still import the keys.
     private static async Task RestoreAsync(
         SampanClient client, KeyFile file, bool setsRules, TextWriter warnings, CancellationToken cancellation)
     {
-        const string NotRaised = "Revisions are not raised, so fencing tokens can be lower than in the exported store";
         try
         {
             // An unused store that gets sequences replaces their store, which can have continued after the export.
@@ -98,12 +89,10 @@ internal static class ImportCommand
         }
         catch (RaftException refusal) when (refusal.Code == RaftErrorCode.AccessDenied)
         {
-            await warnings.WriteLineAsync($"{NotRaised}, and no rules are set: both need the role root.");
+            await warnings.WriteLineAsync(
+                "Revisions are not raised, so fencing tokens can be lower than in the exported store, and no rules are "
+                + "set: both need the role root.");
             return;
-        }
-        catch (RaftException refusal) when (refusal.Code == RaftErrorCode.UnknownCommand)
-        {
-            await warnings.WriteLineAsync($"{NotRaised}: upgrade all members, and import the file again.");
         }
 
         if (file.Rules.Count > 0)

@@ -19,7 +19,7 @@ internal sealed class KeyFile : IDisposable
     /// <summary>The start of the line with the highest revision.</summary>
     public const string RevisionStart = "# revision ";
 
-    /// <summary>Precedes the first key that expires, so earlier releases can import all other exports.</summary>
+    /// <summary>Precedes the first key that expires.</summary>
     public const string ExpiryFormatLine = $"{FormatStart}3";
 
     /// <summary>Replaces <see cref="FirstLine"/> if a rule inherits values.</summary>
@@ -76,9 +76,6 @@ internal sealed class KeyFile : IDisposable
     /// <summary>Whether a value is a number, and so can be a sequence, after <see cref="Check"/>.</summary>
     public bool HasNumbers { get; private set; }
 
-    /// <summary>Names the first line that probably has unwanted characters, after <see cref="Check"/>.</summary>
-    public string? Doubt { get; private set; }
-
     /// <summary>Returns the line that precedes a key that expires.</summary>
     public static string ExpiryLineOf(DateTimeOffset end) =>
         ExpiryStart + end.ToString("O", CultureInfo.InvariantCulture);
@@ -107,7 +104,7 @@ internal sealed class KeyFile : IDisposable
             if (line.Contains(KeyLine.Separator, StringComparison.Ordinal))
             {
                 var (key, value) = ParseKey(line, lines.HasLineBreak);
-                Doubt ??= FindDoubt(line) is { } doubt ? Describe(doubt) : null;
+                CheckCharacters(line);
                 HasNumbers |= long.TryParse(value.Span, CultureInfo.InvariantCulture, out _);
                 (Keys, IsComplete) = (Keys + 1, false);
                 yield return new KeyValue(key, value, Revision: 0) { ExpiresAt = _expiry };
@@ -155,12 +152,19 @@ internal sealed class KeyFile : IDisposable
             : (key, value);
     }
 
-    // Spreadsheets add such characters. An export escapes tabs, and its quotes belong to the keys.
-    private string? FindDoubt(ReadOnlySpan<char> line) => line.Count(KeyLine.Separator) > 1
-        ? @"has a second tab, which counts as a part of the value. Remove it, or write it as \x09"
-        : !_hasFirstLine && line[..line.IndexOf(KeyLine.Separator)] is ['"', .., '"']
-        ? @"has quotes, which count as a part of the key. Remove them, or write them as \x22"
-        : null;
+    // Spreadsheets add such characters, which `scan` and `export` escape. In an export, quotes belong to the key.
+    private void CheckCharacters(ReadOnlySpan<char> line)
+    {
+        if (line.Count(KeyLine.Separator) > 1)
+        {
+            throw Refuse(@"has a second tab, which counts as a part of the value. Remove it, or write it as \x09");
+        }
+
+        if (!_hasFirstLine && line[..line.IndexOf(KeyLine.Separator)] is ['"', .., '"'])
+        {
+            throw Refuse(@"has quotes, which count as a part of the key. Remove them, or write them as \x22");
+        }
+    }
 
     private void ParseOther(string line)
     {
@@ -212,8 +216,6 @@ internal sealed class KeyFile : IDisposable
         CultureInfo.InvariantCulture,
         $"is neither a key, a tab and a value, nor the number of the {Keys} keys before it. The file is damaged"));
 
-    private IOException Refuse(string reason) => new(Describe(reason));
-
-    private string Describe(string reason) =>
-        string.Create(CultureInfo.InvariantCulture, $"{_path}: line {_line} {reason}.");
+    private IOException Refuse(string reason) =>
+        new(string.Create(CultureInfo.InvariantCulture, $"{_path}: line {_line} {reason}."));
 }

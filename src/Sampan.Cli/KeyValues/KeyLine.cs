@@ -5,7 +5,8 @@ namespace Sampan.Cli.KeyValues;
 
 /// <summary>
 /// Keys and values as text in one line. Printable characters of UTF-8 are themselves, a backslash is <c>\\</c>, and
-/// each other byte is <c>\x</c> with two digits. A tab separates a key from its value.
+/// each other byte is <c>\x</c> with two digits. A tab separates a key from its value. A quote at the start of a key is
+/// escaped too, because an import refuses keys that look quoted.
 /// </summary>
 internal static class KeyLine
 {
@@ -16,9 +17,17 @@ internal static class KeyLine
     public static string Of(KeyValue found)
     {
         var line = new StringBuilder();
-        Append(line, found.Key.Span);
+        AppendKey(line, found.Key.Span);
         Append(line.Append(Separator), found.Value.Span);
         return line.ToString();
+    }
+
+    /// <summary>Returns the text of a key, as its line begins.</summary>
+    public static string OfKey(Bytes key)
+    {
+        var text = new StringBuilder();
+        AppendKey(text, key.Span);
+        return text.ToString();
     }
 
     /// <summary>Returns the text of a key or a value.</summary>
@@ -72,6 +81,17 @@ internal static class KeyLine
         }
 
         return bytes[..count];
+    }
+
+    private static void AppendKey(StringBuilder text, ReadOnlySpan<byte> key)
+    {
+        if (key is [(byte)'"', ..])
+        {
+            text.Append(@"\x22");
+            key = key[1..];
+        }
+
+        Append(text, key);
     }
 
     private static void Append(StringBuilder text, ReadOnlySpan<byte> bytes)

@@ -78,7 +78,7 @@ internal static class ScanCommand
                 await console.Output.WriteLineAsync(KeyFile.ExpiryLineOf(end));
             }
 
-            await console.Output.WriteLineAsync(isKeysOnly ? KeyLine.Of(found.Key) : KeyLine.Of(found));
+            await console.Output.WriteLineAsync(isKeysOnly ? KeyLine.OfKey(found.Key) : KeyLine.Of(found));
             written++;
         }
     }

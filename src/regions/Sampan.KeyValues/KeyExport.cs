@@ -35,8 +35,8 @@ internal static class KeyExport
     }
 
     /// <summary>Decodes a part.</summary>
-    public static (ulong Revision, IEnumerable<KeyValue> Keys) Decode(ReadOnlyMemory<byte> part) =>
+    public static ExportPart Decode(ReadOnlyMemory<byte> part) =>
         RegionResult.TryDecode(part) is { } result
-            ? (result.Revision, result.Found.Select(found => KeyValue.Of(found.Key, found)))
+            ? new ExportPart(result.Revision, result.Found.Select(found => KeyValue.Of(found.Key, found)))
             : throw new CommandException("The export is unreadable: the store runs a different version of Sampan.");
 }

@@ -138,7 +138,7 @@ public sealed class KeyLock : IAsyncDisposable
         var time = queues.Time;
         Bytes value = string.Create(
             CultureInfo.InvariantCulture, $"{(long)lease.TotalMilliseconds} {Guid.NewGuid():N}");
-        var (put, expires) = (KeyWrite.Put(key, value), true);
+        var put = KeyWrite.Put(key, value).ExpireAfter((lease * 1.1) + _clockMargin);
         while (true)
         {
             var (begin, released) = (time.GetTimestamp(), queues.NextRelease(queue));
@@ -146,7 +146,7 @@ public sealed class KeyLock : IAsyncDisposable
                 .ConfigureAwait(false);
             if (current?.Revision != queue.Seen.Revision)
             {
-                // The key of an earlier release does not expire, so only a renewal shows that its holder works.
+                // A stored lock can lack an expiry time. Then only a renewal shows that its holder works.
                 if (!isPatient && current is not null && (current.ExpiresAt is not null || queue.Seen.Revision > 0))
                 {
                     _ = LeaseIn(current);
@@ -160,18 +160,13 @@ public sealed class KeyLock : IAsyncDisposable
             if ((current is not { } holder || time.GetElapsedTime(queue.Seen.Since) > LeaseIn(holder) * 1.1)
                 && queues.BeginOfSeries(queue) is { } series)
             {
-                await RefusePermanentAsync(store, current).ConfigureAwait(false);
-                var take = expires ? put.ExpireAfter((lease * 1.1) + _clockMargin) : put;
-                var result = await TryWriteAsync(store, take.IfRevision(current?.Revision ?? 0)).ConfigureAwait(false);
-                if (result is { Succeeded: true })
+                // If this write were canceled, it could take a lock that no caller holds.
+                var take = put.IfRevision(current?.Revision ?? 0);
+                var result = await store.ExecuteAsync([take.Operation], isOfLock: true, CancellationToken.None)
+                    .ConfigureAwait(false);
+                if (result.Succeeded)
                 {
-                    return new KeyLock(store, key, value, lease, queues, new(result.Revision, begin, series, take));
-                }
-
-                if (result is null)
-                {
-                    expires = false;
-                    continue;
+                    return new KeyLock(store, key, value, lease, queues, new(result.Revision, begin, series, put));
                 }
 
                 if (!isPatient)
@@ -183,38 +178,6 @@ public sealed class KeyLock : IAsyncDisposable
             await released.WaitAsync(LockQueues.DrawDelay(), time, cancellation)
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             cancellation.ThrowIfCancellationRequested();
-        }
-    }
-
-    // Returns null if the keys of this cluster cannot expire yet.
-    private static async Task<KeyWriteResult?> TryWriteAsync(KeyValueStore store, KeyWrite take)
-    {
-        try
-        {
-            // If this write were canceled, it could take a lock that no caller holds.
-            return await store.ExecuteAsync([take.Operation], mayCross: true, isOfLock: true, CancellationToken.None)
-                .ConfigureAwait(false);
-        }
-        catch (RaftException refusal) when (take.Operation.LifeMilliseconds > 0)
-        {
-            if (refusal.Outcome != RequestOutcome.NotApplied || await store.IsUpgradedAsync().ConfigureAwait(false))
-            {
-                throw;
-            }
-
-            return null;
-        }
-    }
-
-    // Data can look like a lock. Only clients and clusters of release 0.1 store a lock without a time to live.
-    private static async Task RefusePermanentAsync(KeyValueStore store, KeyValue? abandoned)
-    {
-        if (abandoned is { ExpiresAt: null } && store.Usage.Defaults.Has(DefaultCase.LockOnPermanentKey)
-            && await store.IsUpgradedAsync().ConfigureAwait(false))
-        {
-            throw new CommandException(
-                $"The key \"{abandoned.Key}\" never expires, so its value may be data. Use another key. If a client "
-                + "of an earlier release has abandoned this lock, delete the key.");
         }
     }
 
@@ -235,11 +198,10 @@ public sealed class KeyLock : IAsyncDisposable
     private async Task<bool> TryChangeAsync(KeyWrite change, CancellationToken cancellation)
     {
         var result = await _store.ExecuteAsync(
-            [change.IfValue(_value).ReturnPrevious().Operation], mayCross: true, isOfLock: true, cancellation)
-            .ConfigureAwait(false);
+            [change.IfValue(_value).ReturnPrevious().Operation], isOfLock: true, cancellation).ConfigureAwait(false);
         if (!result.Succeeded && result.Previous[0] is { } found && FindLease(found) is null)
         {
-            _store.Usage.OnLockOverwritten();
+            _store.OnLockOverwritten();
         }
 
         return result.Succeeded;

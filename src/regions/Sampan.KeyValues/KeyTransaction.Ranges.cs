@@ -80,29 +80,22 @@ public sealed partial class KeyTransaction
 
         var isCount = scan.Kind == RegionQueryKind.Count;
         scan = new KeyScan(scan.Range.Copy(), isCount ? RegionQueryKind.ScanKeys : scan.Kind);
-        var changes = new OwnChanges(scan, FindChanges(scan.Range, isOfStore));
-        var scanned = new ScannedRange(scan, isOfStore);
-        SetProtected(scanned, isProtected: true);
+        var changes = new OwnChanges(scan, FindChanges(scan.Range));
+        var scanned = new ScannedRange(scan);
+        Protect(scanned);
         var stored = scan.ReadAsync((rest, keysMax) => isOfStore
             ? _store.ReadPageAsync(rest, keysMax, ReadConsistency.Linearizable, cancellation)
             : ReadAsync(() => _store.ReadPageAsync(rest, keysMax, ReadConsistency.Linearizable, Cancellation)));
-        var isProtected = true;
         await foreach (var (committed, ofKey) in changes.MergeAsync(stored).ConfigureAwait(false))
         {
             // Without a copy, the key would keep all values of its page in memory.
             var key = committed.Key.ToArray();
-            if (isProtected && committed.Revision > 0 && !TryCountKey(key))
+            if (committed.Revision > 0 && !TryCountKey(key))
             {
-                _store.Usage.OnUnprotectedScan(scan.Range.Start.Span, "it scans more than 10,000 keys", isOfStore);
-                SetProtected(scanned, isProtected: false);
-                isProtected = false;
+                throw Limits.RefuseUnprotectedScan(scan.Range.Start.Span, "it scans more than 10,000 keys");
             }
 
-            if (isProtected)
-            {
-                scanned.Reach(key, committed.Revision);
-            }
-
+            scanned.Reach(key, committed.Revision);
             if ((ofKey is null ? committed : changes.Apply(committed, ofKey)) is { } found)
             {
                 yield return isCount ? new FoundKey { Deleted = 1 } : found;
@@ -144,32 +137,21 @@ public sealed partial class KeyTransaction
         }
     }
 
-    private void SetProtected(ScannedRange scan, bool isProtected)
+    private void Protect(ScannedRange scan)
     {
         lock (_gate)
         {
-            if (_hasEnded)
-            {
-                return;
-            }
-
-            if (isProtected)
+            if (!_hasEnded)
             {
                 _scans.Add(scan);
+                _outer?.Protect(scan);
             }
-            else
-            {
-                _scans.Remove(scan);
-            }
-
-            _outer?.SetProtected(scan, isProtected);
         }
     }
 
     // Returns the changes that a scan shows, those of an outer transaction first. See ShowWrites.
-    private List<WriteOperation> FindChanges(KeyRange range, bool isOfStore)
+    private List<WriteOperation> FindChanges(KeyRange range)
     {
-        List<WriteOperation> changes, own;
         lock (_gate)
         {
             if (_hasEnded)
@@ -177,20 +159,10 @@ public sealed partial class KeyTransaction
                 return [];
             }
 
-            changes = _outer?.FindChanges(range, isOfStore: true) ?? [];
-            own = [.. _writes.Where(key => range.Contains(key.Key.Span)).SelectMany(key => key.Value)
-                .Select(one => one.Write).Where(write => write.IsChange)];
+            var changes = _outer?.FindChanges(range) ?? [];
+            changes.AddRange(_writes.Where(key => range.Contains(key.Key.Span)).SelectMany(key => key.Value)
+                .Select(one => one.Write).Where(write => write.IsChange));
+            return changes;
         }
-
-        if (!isOfStore || _store.Usage.Defaults.Has(DefaultCase.ReadOfOwnWrite))
-        {
-            changes.AddRange(own);
-        }
-        else if (own.Count > 0)
-        {
-            _store.Usage.OnHiddenWrite();
-        }
-
-        return changes;
     }
 }

@@ -223,19 +223,8 @@ public sealed partial class KeyTransaction
     {
         lock (_gate)
         {
-            if (_hasEnded || _store.Usage.Defaults.Has(DefaultCase.ReadOfOwnWrite))
-            {
-                return _hasEnded ? found : WithWrites(key, found);
-            }
-
-            if (_writes.GetValueOrDefault(key)?.Exists(one => one.Write.Kind != OperationKind.Check) != true)
-            {
-                return _outer is null ? found : _outer.ShowWrites(key, found);
-            }
+            return _hasEnded ? found : WithWrites(key, found);
         }
-
-        _store.Usage.OnHiddenWrite();
-        return found;
     }
 
     private KeyValue? Protect(Bytes key, KeyValue? found)

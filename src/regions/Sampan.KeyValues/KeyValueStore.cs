@@ -34,6 +34,9 @@ public sealed class KeyValueStore
     private readonly WriteCoordinator _writes;
     private readonly TimeSpan _requestTimeout;
 
+    // Two locks that are overwritten at the same time can both warn.
+    private bool _hasWarned;
+
     /// <summary>A client of the regions of this directory.</summary>
     internal KeyValueStore(IRegionDirectory directory, TimeSpan requestTimeout, TimeProvider time)
     {
@@ -45,14 +48,8 @@ public sealed class KeyValueStore
         _requestTimeout = requestTimeout;
     }
 
-    /// <summary>Whether writes that version 0.1 refused across regions may span regions.</summary>
-    internal bool WritesAcrossRegions { get; init; } = true;
-
-    /// <summary>Called for each write of several keys that a split could make fail.</summary>
-    internal Action? OnConfinedWrite { get; init; }
-
-    /// <summary>Refuses unsafe calls, or warns of them.</summary>
-    internal UsageChecks Usage { get; init; } = new(defaults: default, warn: null);
+    /// <summary>Logs a warning. It has no key, because keys can contain personal data.</summary>
+    internal Action<string>? Warn { get; init; }
 
     /// <summary>The keys of the locks that this client renews.</summary>
     internal ConcurrentDictionary<Bytes, KeyLock> HeldLocks { get; } = new();
@@ -76,8 +73,8 @@ public sealed class KeyValueStore
     /// </param>
     /// <param name="cancellation">Ends the wait.</param>
     /// <remarks>
-    /// In the function of a transaction, that transaction protects the read, unless it is local. With the defaults of
-    /// release 0.3, a protected read also includes the earlier writes of the transaction.
+    /// In the function of a transaction, that transaction protects the read, unless it is local. A protected read
+    /// also includes the earlier writes of the transaction.
     /// </remarks>
     public ValueTask<KeyValue?> GetAsync(
         Bytes key,
@@ -346,8 +343,8 @@ public sealed class KeyValueStore
     /// are never given twice; some are left out if a caller does not use them.
     /// </summary>
     /// <remarks>
-    /// With the defaults of release 0.3, this also holds after a restore, a recovery or a rescue: from then on, all
-    /// sequences continue at the time in microseconds, including new ones.
+    /// This also holds after a restore, a recovery or a rescue: from then on, all sequences continue at the time in
+    /// microseconds, including new ones.
     /// </remarks>
     public async ValueTask<long> NextAsync(Bytes sequence, int count = 1, CancellationToken cancellation = default)
     {
@@ -371,8 +368,7 @@ public sealed class KeyValueStore
             writes[i] = operations[i].Operation;
         }
 
-        var mayCross = WritesAcrossRegions || Array.Exists(writes, static write => write.NeedsStep);
-        return ExecuteAsync(writes, mayCross, isOfLock: false, cancellation);
+        return ExecuteAsync(writes, isOfLock: false, cancellation);
     }
 
     /// <summary>
@@ -411,29 +407,32 @@ public sealed class KeyValueStore
     /// <inheritdoc cref="WriteCoordinator.WhenIdleAsync"/>
     internal Task WhenIdleAsync() => _writes.WhenIdleAsync();
 
-    /// <inheritdoc cref="IRegionDirectory.IsUpgradedAsync"/>
-    internal Task<bool> IsUpgradedAsync() => _directory.IsUpgradedAsync();
+    /// <summary>Warns, once, that another client has replaced a lock of this client with data.</summary>
+    internal void OnLockOverwritten()
+    {
+        if (!_hasWarned)
+        {
+            _hasWarned = true;
+            Warn?.Invoke("a write changes the key of a held lock, which ends the lock. Give each lock a key that "
+                + "stores no data");
+        }
+    }
 
     /// <summary>Checks and executes a write.</summary>
     internal async ValueTask<KeyWriteResult> ExecuteAsync(
-        WriteOperation[] writes, bool mayCross, bool isOfLock, CancellationToken cancellation)
+        WriteOperation[] writes, bool isOfLock, CancellationToken cancellation)
     {
         Limits.Check(writes);
         Running.Value?.RefuseOtherWrite();
         ProtectLocks(isOfLock ? [] : writes);
-        if (!mayCross && writes.Length > 1)
-        {
-            OnConfinedWrite?.Invoke();
-        }
-
         using var span = StartSpan("kv write");
-        var result = ResultOf(writes, await _writes.WriteAsync(writes, mayCross, cancellation).ConfigureAwait(false));
+        var result = ResultOf(writes, await _writes.WriteAsync(writes, cancellation).ConfigureAwait(false));
         span?.SetStatus(ActivityStatusCode.Unset);
         return result;
     }
 
-    /// <summary>Checks and executes the write of a transaction with ranges; null if they are unprotected.</summary>
-    internal async Task<KeyWriteResult?> TryExecuteAsync(RangeCommit commit, WriteOperation[] writes)
+    /// <summary>Checks and executes the write of a transaction with ranges.</summary>
+    internal async Task<KeyWriteResult> ExecuteAsync(RangeCommit commit, WriteOperation[] writes)
     {
         if (writes.Length > 0)
         {
@@ -447,8 +446,8 @@ public sealed class KeyValueStore
 
         ProtectLocks(writes);
         using var span = StartSpan("kv write");
-        var result = await commit.TryRunAsync(writes).ConfigureAwait(false);
-        var outcome = result is null ? default(KeyWriteResult?) : ResultOf(commit.Operations, result);
+        var result = await commit.RunAsync(writes).ConfigureAwait(false);
+        var outcome = ResultOf(commit.Operations, result);
         span?.SetStatus(ActivityStatusCode.Unset);
         return outcome;
     }
@@ -459,7 +458,7 @@ public sealed class KeyValueStore
         {
             if (write.Kind != OperationKind.Check && HeldLocks.ContainsKey(write.Key))
             {
-                Usage.OnWriteToLock(write.Key.Span);
+                throw Limits.RefuseWriteToLock(write.Key.Span);
             }
         }
     }
@@ -548,7 +547,7 @@ public sealed class KeyValueStore
         {
             if (consistency != ReadConsistency.Local && Running.Value is { IsRunning: true })
             {
-                Usage.OnUnprotectedScan(rest.Range.Start.Span, "the scan began before it", isOfStore: true);
+                throw Limits.RefuseUnprotectedScan(rest.Range.Start.Span, "the scan began before it");
             }
 
             return ReadPageAsync(rest, keysMax, consistency, cancellation);
@@ -589,11 +588,6 @@ public sealed class KeyValueStore
             consistency,
             cancellation).ConfigureAwait(false);
         span?.SetStatus(ActivityStatusCode.Unset);
-
-        // A store of an earlier release can only return the keys with their values.
-        return result.Status == RegionStatus.Invalid && kind is RegionQueryKind.ScanKeys or RegionQueryKind.Count
-            ? await ReadPageAsync(scan with { Kind = RegionQueryKind.Scan }, keysMax, consistency, cancellation)
-                .ConfigureAwait(false)
-            : RequireDone(result);
+        return RequireDone(result);
     }
 }

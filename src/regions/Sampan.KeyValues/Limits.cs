@@ -1,5 +1,6 @@
 using System.Globalization;
 using Sampan.MultiRaft.Abstractions;
+using Sampan.Placement;
 using Sampan.Regions.Machine.Outbox;
 using Sampan.Regions.Machine.State;
 using Sampan.Regions.Machine.Writes;
@@ -91,6 +92,16 @@ internal static class Limits
     /// <summary>Refuses a write that a region has found too large.</summary>
     public static CommandException RefuseTooLarge(string reason) =>
         new(reason, new RaftException(RaftErrorCode.TooLarge, RequestOutcome.NotApplied, reason));
+
+    /// <summary>Refuses a scan of the keys from this one on, whose changes its transaction would not notice.</summary>
+    public static InvalidOperationException RefuseUnprotectedScan(ReadOnlySpan<byte> start, string reason) => new(
+        $"The transaction cannot protect its scan of the keys from \"{KeyText.Of(start)}\" on, because {reason}. If "
+        + "the result may be outdated, scan through the store with ReadConsistency.Local.");
+
+    /// <summary>Refuses a change of the key of a lock that this client holds.</summary>
+    public static InvalidOperationException RefuseWriteToLock(ReadOnlySpan<byte> key) => new(
+        $"The key \"{KeyText.Of(key)}\" stores a lock that this client holds, so a write would end the lock. Give the "
+        + $"lock a key of its own, such as \"lock/{KeyText.Of(key)}\".");
 
     // By the inner exception, a web service tells these from other wrong arguments, and finds its status code.
     private static ArgumentException Refuse(string reason, string parameter, bool isEmpty = false) => new(

@@ -32,7 +32,7 @@ internal sealed class Sequences(KeyValueStore store, IRegionDirectory directory)
                 least = Math.Min(least, await ReadFloorAsync(least, cancellation).ConfigureAwait(false));
             }
 
-            if (!MayRepeat(first, least) || !store.Usage.MayRaiseSequence())
+            if (!MayRepeat(first, least))
             {
                 return first;
             }

@@ -1,4 +1,3 @@
-using Sampan.Base;
 using Sampan.Composition;
 using Sampan.GroupAccess;
 using Sampan.Placement;
@@ -36,19 +35,15 @@ public static class SampanKeyValueExtensions
         return groups;
     }
 
-    /// <summary>
-    /// Returns a client of the key-value store, to share by all callers in the process. With the defaults of release
-    /// 0.3, each call returns the same client. Otherwise, call it once.
-    /// </summary>
+    /// <summary>Returns the client of the key-value store. All callers share one object.</summary>
     public static KeyValueStore KeyValues(this SampanStore store)
     {
         // A transaction protects only the reads through its own client.
-        return store.Options.ReleaseDefaults.Has(DefaultCase.SharedKeyValueClient)
-            && store.Host.Find(RegionNumber.ToGroup(RegionNumber.First))?.Shared is RegionStore regions
-                ? regions.EnsureClient(Create)
-                : Create();
+        return store.Host.Find(RegionNumber.ToGroup(RegionNumber.First))?.Shared is RegionStore regions
+            ? regions.EnsureClient(Create)
+            : Create();
 
-        KeyValueStore Create() => KeyValues(store.Host, store.Options.RequestTimeout, store.Options.ReleaseDefaults);
+        KeyValueStore Create() => KeyValues(store.Host, store.Options.RequestTimeout);
     }
 
     /// <summary>
@@ -62,15 +57,14 @@ public static class SampanKeyValueExtensions
         store.Files, Path.GetFullPath(path), receive => store.Host.SendBackupAsync(receive, cancellation));
 
     /// <summary>Returns the client of <c>sampan server</c>.</summary>
-    internal static KeyValueStore KeyValues(
-        StoreHost host, TimeSpan requestTimeout, ReleaseDefaults defaults = default) => new(
+    internal static KeyValueStore KeyValues(StoreHost host, TimeSpan requestTimeout) => new(
         new RegionDirectory(group => RegionChannel.Open(group, host), requestTimeout, host.Time)
         {
             NextRandom = host.NextRandom,
         },
         requestTimeout,
         host.Time)
-        {
-            Usage = new UsageChecks(defaults, warning => host.Events.OnRemark(warning)),
-        };
+    {
+        Warn = warning => host.Events.OnRemark(warning),
+    };
 }

@@ -2,7 +2,6 @@ using System.Collections.Concurrent;
 using System.Diagnostics;
 using Grpc.Net.Client;
 using Microsoft.Extensions.Logging;
-using Sampan.Base;
 using Sampan.Calls;
 using Sampan.Json;
 using Sampan.Routing;
@@ -36,8 +35,6 @@ public sealed class SampanClient : IAsyncDisposable, IDisposable
     private readonly StoreEndpoint[] _endpoints;
     private readonly GrpcChannel[] _channels;
     private readonly TimeSpan _requestTimeout;
-    private readonly bool _writesAcrossRegions;
-    private readonly ReleaseDefaults _defaults;
     private readonly TimeProvider _time;
     private readonly MemberAddresses? _members;
 
@@ -84,8 +81,6 @@ public sealed class SampanClient : IAsyncDisposable, IDisposable
                     address, new Groups.GroupsClient(channel), options.CreateHeaders())),
         ];
         _requestTimeout = options.RequestTimeout;
-        _writesAcrossRegions = options.WritesAcrossRegions;
-        _defaults = options.ReleaseDefaults;
         _time = time;
         _members = options.LearnsMembers ? new MemberAddresses(_endpoints, options with { }, time) : null;
     }
@@ -96,8 +91,6 @@ public sealed class SampanClient : IAsyncDisposable, IDisposable
         _endpoints = [.. endpoints];
         _channels = [];
         _requestTimeout = options.RequestTimeout;
-        _writesAcrossRegions = options.WritesAcrossRegions;
-        _defaults = options.ReleaseDefaults;
         _time = time;
         _members = options.LearnsMembers ? new MemberAddresses(_endpoints, options, time) : null;
     }
@@ -134,7 +127,7 @@ public sealed class SampanClient : IAsyncDisposable, IDisposable
                 all.Commands,
                 all.Client._requestTimeout,
                 all.Client._time,
-                new LossPolicy(all.Client.WarnOfLoss, all.Client._defaults)),
+                new LossPolicy(all.Client.WarnOfLoss, default)),
             (Client: this, Commands: commands));
         return known is RemoteGroup<TState> typed && typed.Commands == commands
             ? typed
@@ -181,24 +174,11 @@ public sealed class SampanClient : IAsyncDisposable, IDisposable
             _time)
         { Together = SendTogether };
         _members?.Start();
-        var logger = Logger;
         return new KeyValueStore(directory, _requestTimeout, _time)
         {
             Activities = _activities,
-            WritesAcrossRegions = _writesAcrossRegions,
-            OnConfinedWrite = WarnOnce,
-            Usage = new UsageChecks(_defaults, warning => Warn(Log.UnsafeCall, warning)),
+            Warn = warning => Warn(Log.UnsafeCall, warning),
         };
-
-        // Two concurrent writes can both warn.
-        void WarnOnce()
-        {
-            if (logger is { } log)
-            {
-                logger = null;
-                Log.WriteConfined(log);
-            }
-        }
 
         RequestBatches Find(StoreEndpoint endpoint) => batches.GetOrAdd(
             endpoint, static (one, self) => new(one, self.GetAttemptTimeout, self._gate, self._time), this);

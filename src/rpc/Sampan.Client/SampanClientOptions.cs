@@ -1,7 +1,6 @@
 using System.Text;
 using Grpc.Core;
 using Grpc.Net.Client;
-using Sampan.Base;
 
 namespace Sampan;
 
@@ -9,13 +8,6 @@ namespace Sampan;
 public sealed record SampanClientOptions
 {
     private static readonly TimeSpan _timeoutMax = TimeSpan.FromMinutes(15);
-
-    /// <summary>
-    /// The release whose defaults apply: <c>0.2</c>, <c>0.3</c> or <c>0.4</c>. From <c>0.3</c> on, likely mistakes are
-    /// refused instead of logged. An option that you set yourself keeps its value. Without this setting, the defaults
-    /// of 0.2 apply.
-    /// </summary>
-    public string? Defaults { get; set; }
 
     /// <summary>
     /// Where stores serve the endpoint of <c>MapSampan</c>, such as <c>http://10.0.0.1:8080</c>. One address suffices;
@@ -30,13 +22,6 @@ public sealed record SampanClientOptions
     /// is true.
     /// </summary>
     public bool LearnsMembers { get; set; } = true;
-
-    /// <summary>
-    /// Whether every write of the key-value store can change keys of several regions. The default is true. If it is
-    /// false, such a write throws a <see cref="CommandException"/>, unless it is a transaction or uses <c>Check</c>,
-    /// <c>IfAtLeast</c>, <c>IfAtMost</c>, <c>ExpireIfNew</c> or <c>KeepExpiry</c>.
-    /// </summary>
-    public bool WritesAcrossRegions { get; set; } = true;
 
     /// <summary>How long a command or a read may take, with all its repetitions. The default is 5 seconds.</summary>
     public TimeSpan RequestTimeout { get; set; } = TimeSpan.FromSeconds(5);
@@ -56,15 +41,11 @@ public sealed record SampanClientOptions
     /// </summary>
     public Action<GrpcChannelOptions>? Channel { get; set; }
 
-    /// <summary>The defaults that <see cref="Defaults"/> selects.</summary>
-    internal ReleaseDefaults ReleaseDefaults => ReleaseDefaults.Of(Defaults);
-
     /// <summary>
     /// Throws an <see cref="ArgumentException"/> that names the setting, its value and what is allowed.
     /// </summary>
     public void Validate()
     {
-        ReleaseDefaults.Check(Defaults);
         if (Addresses.Count == 0)
         {
             throw Wrong(nameof(Addresses), "empty; name the gRPC endpoint of a store, such as http://10.0.0.1:8080.");

@@ -298,7 +298,6 @@ public sealed class BackupCommandTests : IDisposable
         {
             Addresses = [$"http://{store.Endpoint}"],
             RequestTimeout = TimeSpan.FromMinutes(3),
-            Defaults = "0.3",
         });
         var before = isUsed ? await client.KeyValues().NextAsync("invoice") : 0;
         await File.WriteAllTextAsync(FilePath, $"country\t{value}\n# 1 key\n");

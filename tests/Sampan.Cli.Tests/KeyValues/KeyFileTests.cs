@@ -93,14 +93,21 @@ public sealed class KeyFileTests : IDisposable
     [Theory]
     [InlineData("a\t1\nb\t2\t\nc\t3\t\n", "line 2 has a second tab")]
     [InlineData("\"a\"\t1\n", "line 1 has quotes")]
-    [InlineData("\\x22a\\x22\t\"1\\x09\"\n", null)]
-    [InlineData("# sampan kv export, format 2\n\"a\"\t1\n# 1 key\n", null)]
-    public void The_tabs_and_quotes_of_a_spreadsheet_are_named(string text, string? expected)
+    public void The_tabs_and_quotes_of_a_spreadsheet_are_refused(string text, string expected) =>
+        Assert.Contains(expected, RefusalOf(text), StringComparison.Ordinal);
+
+    [Fact]
+    public void A_key_in_quotes_is_read_from_a_scan_and_from_an_export()
     {
-        File.WriteAllText(_path, text);
-        using var file = new KeyFile(_path);
-        file.Check(CancellationToken.None);
-        Assert.Equal(expected, file.Doubt?[(_path.Length + 2)..].Split(',')[0]);
+        var scanned = KeyLine.Of(new KeyValue("\"a\"", "\"1\t\"", Revision: 1));
+        Assert.Equal("\\x22a\"\t\"1\\x09\"", scanned);
+        foreach (var text in (string[])[$"{scanned}\n", $"{KeyFile.FirstLine}\n\"a\"\t\"1\\x09\"\n# 1 key\n"])
+        {
+            File.WriteAllText(_path, text);
+            using var file = new KeyFile(_path);
+            var (key, value, _) = Assert.Single(file.Read());
+            Assert.Equal(("\"a\"", "\"1\t\""), ($"{key}", $"{value}"));
+        }
     }
 
     private string RefusalOf(string text)

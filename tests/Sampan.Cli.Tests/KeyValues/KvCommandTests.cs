@@ -1,6 +1,6 @@
 using Google.Protobuf;
-using Sampan.Cli.KeyValues;
 using Sampan.MultiRaft.Abstractions;
+using Sampan.Placement;
 using Sampan.Protocol.Auth;
 using Sampan.Protocol.Etcd;
 using Sampan.TestClusters;
@@ -131,14 +131,16 @@ public sealed class KvCommandTests : IDisposable
 
         var file = Path.Combine(_folder, "keys.txt");
         await File.WriteAllTextAsync(file, "user/2\tbob\t\n");
-        Assert.Contains(
-            "second tab", await RunAsync("ada:pw", "import", file, "--defaults", "0.3"), StringComparison.Ordinal);
+        Assert.Contains("second tab", await RunAsync("ada:pw", "import", file), StringComparison.Ordinal);
         await File.WriteAllTextAsync(file, "user/2\tbob\n# 1 key\n");
         var import = await CommandRun.OfAsync(
             "kv", "import", file, "--user", "ada:pw", "--endpoints", store.Options.ClientEndpoints[0].ToString());
         Assert.Equal(0, import.Code);
         Assert.StartsWith("Revisions are not raised, ", import.Error, StringComparison.Ordinal);
-        await AssertExportsOnlyUsersAsync($"http://{store.Options.ClientEndpoints[0]}");
+        string[] export = ["kv", "export", "-", "--user", "ada:pw", "--endpoints", store.Options.ClientUrls[0]];
+        var own = await CommandRun.OfAsync([.. export, "--prefix", "user/"]);
+        Assert.Contains("user/2\tbob", own.Output, StringComparison.Ordinal);
+        await AssertMemberRefusesExportAsync(store.Options.ClientUrls[0]);
 
         async Task<string> RunAsync(string? user, params string[] command)
         {
@@ -164,7 +166,8 @@ public sealed class KvCommandTests : IDisposable
         Assert.Contains(expected, run.Error, StringComparison.Ordinal);
     }
 
-    private static async Task AssertExportsOnlyUsersAsync(string url)
+    // The command stops at its first read, so this asks the member directly.
+    private static async Task AssertMemberRefusesExportAsync(string url)
     {
         using var client = new SampanClient(new SampanClientOptions
         {
@@ -173,10 +176,8 @@ public sealed class KvCommandTests : IDisposable
             Password = "pw",
             RequestTimeout = TimeSpan.FromMinutes(3),
         });
-        await using var own = await ExportedKeys.OpenAsync(client, "user/", mayScan: false, TextWriter.Null, default);
-        Assert.Equal("user/2", $"{(await own.Keys.SingleAsync()).Key}");
-        var refusal = await Assert.ThrowsAsync<RaftException>(
-            () => ExportedKeys.OpenAsync(client, "user", mayScan: true, TextWriter.Null, default));
+        var export = client.Group(RegionNumber.ToGroup(RegionNumber.First).Value).ExportAsync("user", default);
+        var refusal = await Assert.ThrowsAsync<RaftException>(() => export.AnyAsync().AsTask());
         Assert.Equal(RaftErrorCode.AccessDenied, refusal.Code);
     }
 }

@@ -40,7 +40,7 @@ internal sealed class Clients
         port.UseGrpc(_services, new GrpcServerOptions { ReceiveBytesMax = Core.Options.RequestBytesMax }, Core.Time);
         _grpc = port.Build();
         _kafka = new([.. KafkaRequests.Create(Core.Queue, KafkaBudgetBytes, _ => { })], Core.Time, KafkaBudgetBytes);
-        Keys = SampanKeyValueExtensions.KeyValues(Core.Host, Core.Services.RequestTimeout, ReleaseDefaults.Release03);
+        Keys = SampanKeyValueExtensions.KeyValues(Core.Host, Core.Services.RequestTimeout);
         var channel = RegionChannel.Open(RegionNumber.Placement, Core.Host);
         Placement = new(PlacementCommands.CreateSet(), channel, Core.Services.RequestTimeout, Core.Time);
     }

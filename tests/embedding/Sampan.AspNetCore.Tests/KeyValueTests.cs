@@ -50,28 +50,18 @@ public sealed class KeyValueTests : IDisposable
         Assert.Equal((RaftErrorCode.UnknownGroup, true), (failure.Code, failure.IsFinal));
     }
 
-    [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public async Task A_client_writes_across_regions_unless_that_is_switched_off(bool writesAcrossRegions)
+    [Fact]
+    public async Task A_client_writes_across_regions()
     {
         await using var host = await StoreHost.StartAsync(_folder, groups: groups => groups.AddKeyValues());
-        using var lines = new LogLines();
-        await using var services = new ServiceCollection().AddSingleton(lines.Factory()).AddSampanClient(options =>
-        {
-            (options.Addresses, options.RequestTimeout) = ([host.Address], TimeSpan.FromMinutes(3));
-            if (!writesAcrossRegions)
-            {
-                options.WritesAcrossRegions = false;
-            }
-        }).BuildServiceProvider();
-        var client = services.GetRequiredService<SampanClient>();
+        await using var client = new SampanClient(
+            new SampanClientOptions { Addresses = { host.Address }, RequestTimeout = TimeSpan.FromMinutes(3) });
         var store = client.KeyValues();
         KeyWrite[] both = [KeyWrite.Add("a", 1), KeyWrite.Add("z", 1)];
         await store.WriteAsync(both);
         await TwoRegions.SplitAsync(client, "p");
 
-        var refusal = await Record.ExceptionAsync(() => store.WriteAsync(both).AsTask());
+        await store.WriteAsync(both);
         await store.WriteAsync(both[0].IfAtLeast(1), both[1]);
         await store.TransactAsync(keys =>
         {
@@ -79,12 +69,7 @@ public sealed class KeyValueTests : IDisposable
             return Task.CompletedTask;
         });
 
-        Assert.Equal(!writesAcrossRegions, refusal is CommandException && NamesOption(refusal.Message));
-        Assert.Equal(writesAcrossRegions ? 0 : 1, lines.All.Count(NamesOption));
-        Assert.All(
-            await store.GetAsync(["a", "z"]), one => Assert.Equal(writesAcrossRegions ? "4" : "3", $"{one?.Value}"));
-
-        static bool NamesOption(string text) => text.Contains("WritesAcrossRegions", StringComparison.Ordinal);
+        Assert.All(await store.GetAsync(["a", "z"]), one => Assert.Equal("4", $"{one?.Value}"));
     }
 
     [Fact]
@@ -149,40 +134,32 @@ public sealed class KeyValueTests : IDisposable
         }
     }
 
-    [Theory]
-    [InlineData(null, 2)]
-    [InlineData("0.3", 0)]
-    public async Task The_defaults_decide_on_a_count_beyond_the_limit_of_a_transaction(string? defaults, int warnings)
+    [Fact]
+    public async Task Each_client_reports_a_lock_that_another_one_overwrites()
     {
         using var lines = new LogLines();
         await using var host = await StoreHost.StartAsync(
             _folder,
-            options =>
-            {
-                (options.Defaults, options.RequestTimeout) = (defaults, TimeSpan.FromMinutes(2));
-                options.Strict = false; // The store runs alone.
-            },
+            options => options.RequestTimeout = TimeSpan.FromMinutes(2),
             services => services.AddSingleton(lines.Factory()),
             groups: groups => groups.AddKeyValues());
-        await using var remote = new ServiceCollection().AddSingleton(lines.Factory()).AddSampanClient(options =>
+        await using var services = new ServiceCollection().AddSingleton(lines.Factory()).AddSampanClient(options =>
         {
-            (options.Defaults, options.RequestTimeout) = (defaults, TimeSpan.FromMinutes(2));
             options.Addresses = [host.Address];
+            options.RequestTimeout = TimeSpan.FromMinutes(2);
         }).BuildServiceProvider();
         var embedded = host.Services.GetRequiredService<KeyValueStore>();
-        foreach (var numbers in Enumerable.Range(0, 10_001).Chunk(100))
+        var remote = services.GetRequiredService<SampanClient>().KeyValues();
+        Assert.Same(embedded, host.Services.GetRequiredService<SampanStore>().KeyValues());
+
+        await using (await embedded.LockAsync("a"))
+        await using (await remote.LockAsync("b"))
         {
-            await embedded.WriteAsync([.. numbers.Select(number => KeyWrite.Put($"a{number}", "value"))]);
+            await remote.PutAsync("a", "data");
+            await embedded.PutAsync("b", "data");
         }
 
-        foreach (var store in (KeyValueStore[])[embedded, remote.GetRequiredService<SampanClient>().KeyValues()])
-        {
-            var failure = await Record.ExceptionAsync(() => store.TransactAsync(_ => store.CountAsync("a").AsTask()));
-            Assert.Equal(defaults is null ? null : typeof(InvalidOperationException), failure?.GetType());
-        }
-
-        Assert.Equal(defaults is not null, embedded == host.Services.GetRequiredService<SampanStore>().KeyValues());
         await Poll.UntilAsync(
-            () => lines.All.Count(line => line.Contains("keys that it scans", StringComparison.Ordinal)) == warnings);
+            () => lines.All.Count(line => line.Contains("key of a held lock", StringComparison.Ordinal)) == 2);
     }
 }

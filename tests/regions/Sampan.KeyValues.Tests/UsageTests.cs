@@ -1,7 +1,5 @@
-using Sampan.Base;
 using Sampan.KeyValues.Tests.Fixture;
 using Sampan.MultiRaft.Abstractions;
-using Sampan.Regions.Machine.Format;
 using Sampan.Testing;
 
 namespace Sampan.KeyValues.Tests;
@@ -14,13 +12,12 @@ public sealed class UsageTests
     private readonly List<string> _warnings = [];
 
     [Theory]
-    [InlineData(true, ReadConsistency.Linearizable, 2)]
-    [InlineData(false, ReadConsistency.Linearizable, 2)]
-    [InlineData(false, ReadConsistency.Snapshot, 2)]
-    [InlineData(true, ReadConsistency.Local, 1)]
-    public async Task Scan_through_the_store_joins_the_transaction(bool isStrict, ReadConsistency mode, int runs)
+    [InlineData(ReadConsistency.Linearizable, 2)]
+    [InlineData(ReadConsistency.Snapshot, 2)]
+    [InlineData(ReadConsistency.Local, 1)]
+    public async Task Scan_through_the_store_joins_the_transaction(ReadConsistency mode, int runs)
     {
-        var (store, other) = (NewStore(isStrict), NewStore(isStrict));
+        var (store, other) = (NewStore(), NewStore());
         Func<Task>[] reads =
         [
             () => store.CountAsync("loan/", mode).AsTask(),
@@ -43,42 +40,30 @@ public sealed class UsageTests
             await running;
             Assert.Equal(runs, count);
         }
-
-        Assert.Empty(_warnings);
     }
 
     [Theory]
     [InlineData("keys", "it scans more than 10,000 keys")]
     [InlineData("bytes", "its ranges have more than 16 MiB in one region")]
     [InlineData("scans", "it has more than 1,024 reads, scans and writes")]
-    [InlineData("member", "the cluster cannot check ranges yet: upgrade member 3")]
-    [InlineData("user", "the cluster cannot check ranges yet: upgrade member 3")]
-    public async Task Scan_that_cannot_be_protected_is_refused_or_reported(string cause, string reason)
+    public async Task Scan_that_cannot_be_protected_is_refused(string cause, string reason)
     {
-        var (strict, lenient) = (NewStore(isStrict: true), NewStore(isStrict: false));
+        var store = NewStore();
         var (keys, bytes) = cause switch { "keys" => (10_001, 0), "bytes" => (21, 1 << 20), _ => (0, 0) };
         foreach (var part in Enumerable.Range(0, keys).Chunk(bytes > 0 ? 1 : 1000))
         {
-            await strict.WriteAsync([.. part.Select(number => KeyWrite.Put($"loan/{number}", new byte[bytes]))]);
+            await store.WriteAsync([.. part.Select(number => KeyWrite.Put($"loan/{number}", new byte[bytes]))]);
         }
 
-        var code = cause is "user" ? RaftErrorCode.AccessDenied : RaftErrorCode.UnknownCommand;
-        _regions.Refuse = command =>
-            cause is "member" or "user" && RegionFormat.HasRanges(RegionFormat.SplitCommand(command).Kind)
-                ? new RaftException(code, RequestOutcome.NotApplied, "upgrade member 3")
-                : null;
-
-        foreach (var refused in (Task[])[RunAsync(strict, isOfStore: true), RunAsync(lenient, isOfStore: false)])
+        foreach (var refused in (Task[])[RunAsync(isOfStore: true), RunAsync(isOfStore: false)])
         {
             var failure = await Assert.ThrowsAsync<InvalidOperationException>(() => refused);
             Assert.Contains($"from \"loan/\" on, because {reason}.", failure.Message, StringComparison.Ordinal);
         }
 
-        await RunAsync(lenient, isOfStore: true);
-        Assert.Equal(1, await strict.AddAsync("runs", 0));
-        Assert.Contains(reason, Assert.Single(_warnings), StringComparison.Ordinal);
+        Assert.Null(await store.GetAsync("runs"));
 
-        Task RunAsync(KeyValueStore store, bool isOfStore) => store.TransactAsync(async transaction =>
+        Task RunAsync(bool isOfStore) => store.TransactAsync(async transaction =>
         {
             for (var i = 0; i < (cause is "scans" ? 1024 : 1); i++)
             {
@@ -91,12 +76,10 @@ public sealed class UsageTests
         });
     }
 
-    [Theory]
-    [InlineData(true, 1, 0)]
-    [InlineData(false, 0, 1)]
-    public async Task Scan_through_the_store_sees_earlier_writes_or_warns(bool isStrict, int count, int warnings)
+    [Fact]
+    public async Task Scan_through_the_store_sees_earlier_writes()
     {
-        var store = NewStore(isStrict);
+        var store = NewStore();
 
         var counted = await store.TransactAsync(async transaction =>
         {
@@ -104,13 +87,13 @@ public sealed class UsageTests
             return await store.CountAsync("loan/");
         });
 
-        Assert.Equal((count, warnings), (counted, _warnings.Count));
+        Assert.Equal(1, counted);
     }
 
     [Fact]
     public async Task Scan_can_surround_or_outlast_a_transaction()
     {
-        var (store, later) = (NewStore(isStrict: true), new TaskCompletionSource());
+        var (store, later) = (NewStore(), new TaskCompletionSource());
         await store.WriteAsync([.. Enumerable.Range(0, 101).Select(number => KeyWrite.Put($"{number}", "1"))]);
         var counting = await store.TransactAsync(_ => Task.FromResult(CountLaterAsync()));
 
@@ -130,13 +113,11 @@ public sealed class UsageTests
     }
 
     [Theory]
-    [InlineData(true, false, 0, 0)]
-    [InlineData(true, true, 0, 0)]
-    [InlineData(false, false, -200, 1)]
-    [InlineData(false, true, -200, 1)]
-    public async Task Second_debit_sees_the_first_or_warns(bool isStrict, bool isNested, int balance, int warnings)
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Second_debit_sees_the_first(bool isNested)
     {
-        var store = NewStore(isStrict);
+        var store = NewStore();
         await store.PutAsync("a", "100");
 
         await store.TransactAsync(async transaction =>
@@ -145,20 +126,17 @@ public sealed class UsageTests
             for (var i = 0; i < 3; i++)
             {
                 var found = await (isNested ? store.TransactAsync(one => one.GetAsync(["a"])) : store.GetAsync(["a"]));
-                Assert.Equal(i == 0 ? 0 : warnings, _warnings.Count);
                 transaction.Add("a", found[0]?.Value.ToString() is "100" ? -100 : 0);
             }
         });
 
-        Assert.Equal(balance, await store.AddAsync("a", 0));
+        Assert.Equal(0, await store.AddAsync("a", 0));
     }
 
-    [Theory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public async Task Write_to_the_key_of_a_held_lock_is_reported(bool isStrict)
+    [Fact]
+    public async Task Write_to_the_key_of_a_held_lock_is_refused()
     {
-        var store = NewStore(isStrict);
+        var store = NewStore();
         Func<Task>[] writes =
         [
             () => store.PutAsync("a", "1").AsTask(),
@@ -173,12 +151,12 @@ public sealed class UsageTests
             Assert.Equal((false, 0), (held.Lost.IsCancellationRequested, _warnings.Count));
             foreach (var write in writes)
             {
-                Assert.Equal(isStrict, await Record.ExceptionAsync(write) is InvalidOperationException);
+                await Assert.ThrowsAsync<InvalidOperationException>(write);
             }
         }
 
         await store.PutAsync("a", "1");
-        Assert.Equal(isStrict ? 0 : 1, _warnings.Count);
+        Assert.Empty(_warnings);
     }
 
     [Theory]
@@ -186,10 +164,10 @@ public sealed class UsageTests
     [InlineData(4)]
     public async Task Holder_keeps_and_reports_the_data_of_another_client(int seconds)
     {
-        var store = NewStore(isStrict: true);
+        var store = NewStore();
         await using (var held = await store.LockAsync("a"))
         {
-            await NewStore(isStrict: true).PutAsync("a", "data");
+            await NewStore().PutAsync("a", "data");
             _time.Advance(TimeSpan.FromSeconds(seconds));
             Assert.Equal(seconds > 0, held.Lost.IsCancellationRequested);
         }
@@ -199,14 +177,12 @@ public sealed class UsageTests
     }
 
     [Theory]
-    [InlineData(false, "42")]
-    [InlineData(false, "1798894546")]
-    [InlineData(true, "500")]
-    public async Task Lock_does_not_replace_data_that_resembles_a_lock(bool isStrict, string number)
+    [InlineData("42")]
+    [InlineData("1798894546")]
+    public async Task Lock_does_not_replace_data_that_resembles_a_lock(string number)
     {
-        var (store, data) = (NewStore(isStrict), $"{number} {Guid.Empty:N}");
+        var (store, data) = (NewStore(), $"{number} {Guid.Empty:N}");
         await store.PutAsync("a", data);
-        _regions.AcceptsBatches = true;
 
         var taking = store.LockAsync("a");
         _time.Advance(TimeSpan.FromMilliseconds(900));
@@ -216,39 +192,50 @@ public sealed class UsageTests
     }
 
     [Fact]
+    public async Task Abandoned_lock_without_an_expiry_time_is_taken_over_after_its_lease()
+    {
+        var store = NewStore();
+        await store.PutAsync("a", $"500 {Guid.Empty:N}");
+
+        var taking = store.LockAsync("a");
+        _time.Advance(TimeSpan.FromMilliseconds(500));
+        Assert.False(taking.IsCompleted);
+        _time.Advance(TimeSpan.FromMilliseconds(400));
+
+        await using var held = await taking;
+        Assert.NotNull((await store.GetAsync("a"))?.ExpiresAt);
+    }
+
+    [Fact]
     public async Task Condition_of_a_lock_outlasts_renewals_but_not_its_holder()
     {
-        var store = NewStore(isStrict: true);
+        var store = NewStore();
         var first = await store.LockAsync("lock");
         _time.Advance(TimeSpan.FromMinutes(1));
         Assert.True((await store.WriteAsync(first.CheckHeld(), KeyWrite.Add("a", 1))).Succeeded);
 
-        await NewStore(isStrict: true).DeleteAsync("lock");
+        await NewStore().DeleteAsync("lock");
         await using var second = await store.LockAsync("lock");
 
         Assert.Equal(0, (await store.WriteAsync(first.CheckHeld(), KeyWrite.Add("a", 1))).FailedCondition);
         Assert.True((await store.WriteAsync(second.CheckHeld(), KeyWrite.Add("a", 1))).Succeeded);
     }
 
-    [Theory]
-    [InlineData(true, 1_800_000_000_000_002, 0)]
-    [InlineData(false, 2, 1)]
-    public async Task Sequence_continues_at_the_time_after_a_restore(bool isStrict, long expected, int warnings)
+    [Fact]
+    public async Task Sequence_continues_at_the_time_after_a_restore()
     {
-        var store = NewStore(isStrict);
+        var store = NewStore();
         Assert.Equal(1, await store.NextAsync("order"));
 
         await store.Revisions.RaiseAsync(1_800_000_000_000_000, default);
 
-        Assert.InRange(await store.NextAsync("order"), expected, expected + 1);
+        Assert.InRange(await store.NextAsync("order"), 1_800_000_000_000_002, 1_800_000_000_000_003);
         Assert.Equal(await store.NextAsync("order") + 1, await store.NextAsync("order"));
-        Assert.Equal(warnings, _warnings.Count);
     }
 
-    private KeyValueStore NewStore(bool isStrict)
+    private KeyValueStore NewStore()
     {
         SynchronizationContext.SetSynchronizationContext(null);
-        var defaults = isStrict ? ReleaseDefaults.Release03 : ReleaseDefaults.Release02;
-        return new(_regions, TimeSpan.FromSeconds(5), _time) { Usage = new UsageChecks(defaults, _warnings.Add) };
+        return new(_regions, TimeSpan.FromSeconds(5), _time) { Warn = _warnings.Add };
     }
 }

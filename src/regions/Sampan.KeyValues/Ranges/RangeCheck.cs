@@ -6,13 +6,10 @@ using Sampan.Regions.Machine.Writes;
 namespace Sampan.Ranges;
 
 /// <summary>A range that must still have these keys, in ascending order, when a transaction commits.</summary>
-internal sealed class RangeCheck(KeyRange range, KeyRevision[] keys, bool isOfStore)
+internal sealed class RangeCheck(KeyRange range, KeyRevision[] keys)
 {
     /// <summary>The range.</summary>
     public KeyRange Range => range;
-
-    /// <summary>Whether the function has scanned it through the store.</summary>
-    public bool IsOfStore => isOfStore;
 
     private KeyRevision[] Keys => keys;
 
@@ -73,7 +70,6 @@ internal sealed class RangeCheck(KeyRange range, KeyRevision[] keys, bool isOfSt
         var start = earlier.Range.Start;
         return new RangeCheck(
             longer.IsUnbounded ? KeyRange.From(start) : KeyRange.Between(start, longer.End),
-            [.. earlier.Keys, .. keys.Where(key => !common.Contains(key.Key.Span))],
-            isOfStore && earlier.IsOfStore);
+            [.. earlier.Keys, .. keys.Where(key => !common.Contains(key.Key.Span))]);
     }
 }

@@ -8,8 +8,7 @@ namespace Sampan.Ranges;
 /// the rest of the range. Any thread.
 /// </summary>
 /// <param name="scan">The scan, whose bytes never change.</param>
-/// <param name="isOfStore">Whether it was begun through the store, which earlier releases allowed unprotected.</param>
-internal sealed class ScannedRange(KeyScan scan, bool isOfStore)
+internal sealed class ScannedRange(KeyScan scan)
 {
     // Guards the fields below.
     private readonly Lock _gate = new();
@@ -52,7 +51,7 @@ internal sealed class ScannedRange(KeyScan scan, bool isOfStore)
                 return null;
             }
 
-            return new RangeCheck(range, scan.IsBack ? [.. Enumerable.Reverse(_keys)] : [.. _keys], isOfStore);
+            return new RangeCheck(range, scan.IsBack ? [.. Enumerable.Reverse(_keys)] : [.. _keys]);
         }
     }
 

@@ -61,11 +61,9 @@ internal sealed class TransactionRun(
     {
         if (ranges.Count > 0)
         {
-            var commit = new RangeCommit(coordinator, store.Usage, ranges, cancellation);
-            if (await store.TryExecuteAsync(commit, writes).ConfigureAwait(false) is { } outcome)
-            {
-                return HasCommitted(outcome, commit.Operations, ranges.Count + reads);
-            }
+            var commit = new RangeCommit(coordinator, ranges, cancellation);
+            var outcome = await store.ExecuteAsync(commit, writes).ConfigureAwait(false);
+            return HasCommitted(outcome, commit.Operations, ranges.Count + reads);
         }
 
         // A single read is consistent by itself.
@@ -74,8 +72,7 @@ internal sealed class TransactionRun(
             return true;
         }
 
-        var result = await store.ExecuteAsync(writes, mayCross: true, isOfLock: false, cancellation)
-            .ConfigureAwait(false);
+        var result = await store.ExecuteAsync(writes, isOfLock: false, cancellation).ConfigureAwait(false);
         return HasCommitted(result, writes, reads);
     }
 

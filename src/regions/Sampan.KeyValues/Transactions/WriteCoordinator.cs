@@ -10,11 +10,6 @@ namespace Sampan.Transactions;
 /// <summary>Executes the writes of one client, within a region or across regions. Any thread.</summary>
 internal sealed class WriteCoordinator
 {
-    private const string NeedsOption =
-        "this client may not change them together. Set SampanClientOptions.WritesAcrossRegions to true.";
-
-    private readonly IRegionDirectory _directory;
-
     // Guards the fields below.
     private readonly Lock _gate = new();
     private readonly KeyHeat _heat = new();
@@ -28,7 +23,7 @@ internal sealed class WriteCoordinator
     public WriteCoordinator(RegionRouter router, IRegionDirectory directory, TimeProvider time)
     {
         (Router, Time, Resolver) = (router, time, new IntentResolver(router, time) { DefersDeletion = true });
-        (_directory, _lastId) = (directory, directory.DrawBits() >> 1);
+        _lastId = directory.DrawBits() >> 1;
         Permits = new WritePermits(directory, time);
         _delays = new Prng(unchecked((ulong)directory.DrawBits()));
     }
@@ -46,10 +41,8 @@ internal sealed class WriteCoordinator
     public IntentResolver Resolver { get; }
 
     /// <summary>Executes a write, and returns the result that a single region would give.</summary>
-    public ValueTask<RegionResult> WriteAsync(WriteOperation[] writes, bool mayCross, CancellationToken cancellation) =>
-        writes.Length == 1
-            ? Router.WriteAsync(writes, cancellation)
-            : WriteSeveralAsync(writes, mayCross, cancellation);
+    public ValueTask<RegionResult> WriteAsync(WriteOperation[] writes, CancellationToken cancellation) =>
+        writes.Length == 1 ? Router.WriteAsync(writes, cancellation) : WriteSeveralAsync(writes, cancellation);
 
     /// <summary>Executes a write with ranges. Its result has what the pieces of the ranges have found.</summary>
     public async Task<RegionResult> WriteAsync(RangeDivision ranges, CancellationToken cancellation)
@@ -65,14 +58,6 @@ internal sealed class WriteCoordinator
         var across = new CrossRegionWrite(this, ranges.Writes, begin, cancellation).RunAsync(ranges);
         return RequireAdmitted(await across.WaitAsync(cancellation).ConfigureAwait(false), ranges.Writes);
     }
-
-    /// <summary>Whether a member refuses a command in this way if not all members know that command.</summary>
-    public static bool MayNeedUpgrade(RaftException refusal) => refusal.Outcome == RequestOutcome.NotApplied
-        && refusal.Code is RaftErrorCode.UnknownCommand or RaftErrorCode.InvalidRequest or RaftErrorCode.AccessDenied;
-
-    /// <summary>Whether a refused write may succeed with the commands of an earlier release.</summary>
-    public static bool MayDoWithout(RaftException refusal, WriteOperation[] writes) =>
-        MayNeedUpgrade(refusal) && !Array.Exists(writes, static write => write.IsSend);
 
     /// <summary>Returns a result, or throws a <see cref="RaftException"/> if the write has waited too long.</summary>
     public RegionResult RequireAdmitted(RegionResult result, WriteOperation[] writes)
@@ -152,8 +137,7 @@ internal sealed class WriteCoordinator
         }
     }
 
-    private async ValueTask<RegionResult> WriteSeveralAsync(
-        WriteOperation[] writes, bool mayCross, CancellationToken cancellation)
+    private async ValueTask<RegionResult> WriteSeveralAsync(WriteOperation[] writes, CancellationToken cancellation)
     {
         var begin = Time.GetTimestamp();
         CrossRegionWrite? across = null;
@@ -161,21 +145,15 @@ internal sealed class WriteCoordinator
         {
             RegionResult result;
             var parts = Router.Divide(writes, static write => write.Key);
-            try
+            if (parts.Count == 1)
+            {
+                result = await Router.WriteAsync(writes, cancellation).ConfigureAwait(false);
+            }
+            else
             {
                 // A canceled write continues until it has freed its keys.
-                result = (parts.Count, mayCross) switch
-                {
-                    (1, _) => await Router.WriteAsync(writes, cancellation).ConfigureAwait(false),
-                    (_, false) => await WriteWithoutStepsAsync(writes, NeedsOption, cancellation).ConfigureAwait(false),
-                    _ => await (across ??= new(this, writes, begin, cancellation)).RunAsync(parts)
-                        .WaitAsync(cancellation).ConfigureAwait(false),
-                };
-            }
-            catch (RaftException refusal) when (mayCross && parts.Count > 1 && MayDoWithout(refusal, writes))
-            {
-                var reason = $"the cluster cannot change them atomically yet: {refusal.Message}";
-                result = await WriteWithoutStepsAsync(writes, reason, cancellation).ConfigureAwait(false);
+                across ??= new CrossRegionWrite(this, writes, begin, cancellation);
+                result = await across.RunAsync(parts).WaitAsync(cancellation).ConfigureAwait(false);
             }
 
             if (result.Status != RegionStatus.NotHere)
@@ -192,16 +170,4 @@ internal sealed class WriteCoordinator
         RequestOutcome.NotApplied,
         "The write has waited too long behind other writes across regions: this client sends more of them than the "
         + "cluster can commit.");
-
-    // Keys that a rule keeps together are divided only while they move.
-    private async Task<RegionResult> WriteWithoutStepsAsync(
-        WriteOperation[] writes, string reason, CancellationToken cancellation)
-    {
-        var result = await Router.WriteAsync(writes, cancellation).ConfigureAwait(false);
-        var (first, last) = RegionFormat.KeysOf(writes);
-        return result.Status != RegionStatus.NotHere || result.Region?.Move is not null
-            || await _directory.AreKeptTogetherAsync(first, last, cancellation).ConfigureAwait(false)
-                ? result
-                : throw new CommandException($"The keys are in different regions, and {reason}");
-    }
 }

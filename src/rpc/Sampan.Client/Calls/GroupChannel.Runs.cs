@@ -1,7 +1,6 @@
 using Google.Protobuf;
 using Grpc.Core;
 using Sampan.MultiRaft.Abstractions;
-using Sampan.Sessions;
 using Sampan.Wire;
 
 namespace Sampan.Calls;
@@ -23,43 +22,17 @@ internal sealed partial class GroupChannel
         {
             throw refusal;
         }
-
-        if (!run.NeedsSingleCommands)
-        {
-            return;
-        }
-
-        if (run.Term is not null)
-        {
-            // Single commands could overtake the run before this one, so the stream must first wait for that run.
-            throw new RaftException(
-                RaftErrorCode.LeaderChanged, RequestOutcome.NotApplied, "The store runs an earlier release.");
-        }
-
-        await SingleCommands.ProposeAsync(this, run).ConfigureAwait(false);
     }
 
     // Returns a failure after which no other endpoint may get the run, and throws other failures.
     private async Task<RaftException?> SendAsync(StoreEndpoint endpoint, RunRequest request, CommandRun run)
     {
-        if (endpoint.LackedRunsAt is > 0 and var at && _time.GetElapsedTime(at) < _singlesTime)
-        {
-            run.NeedsSingleCommands = true;
-            return null;
-        }
-
         using var timeout = new CancellationTokenSource(_attemptTimeout, _time);
         using var call = endpoint.Client.ProposeRun(request, endpoint.OptionsFor(timeout.Token));
         try
         {
             await ReceiveAsync(call.ResponseStream, run, endpoint).ConfigureAwait(false);
             Learn(endpoint, call.GetTrailers());
-            return null;
-        }
-        catch (RpcException exception) when (exception.StatusCode == StatusCode.Unimplemented)
-        {
-            endpoint.LackedRunsAt = _time.GetTimestamp();
-            run.NeedsSingleCommands = true;
             return null;
         }
         catch (RpcException exception) when (timeout.IsCancellationRequested)

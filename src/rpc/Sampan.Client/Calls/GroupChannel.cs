@@ -17,9 +17,6 @@ internal sealed partial class GroupChannel : IGroupChannel
     // A store can accept a request and then lose its connection to the others. So another store is asked in time.
     private const int AttemptsPerTimeout = 3;
 
-    // A store of an earlier release is asked again after this time, because it may have been upgraded.
-    private static readonly TimeSpan _singlesTime = TimeSpan.FromSeconds(1);
-
     private readonly ulong _group;
     private readonly GroupRoute _route;
     private readonly TimeSpan _attemptTimeout;
@@ -39,10 +36,7 @@ internal sealed partial class GroupChannel : IGroupChannel
         _time = time;
     }
 
-    /// <summary>
-    /// Carry the proposals and reads to each endpoint. Null if each has its own call, which stores of all releases
-    /// understand.
-    /// </summary>
+    /// <summary>Carry the proposals and reads to each endpoint. Null if each has its own call.</summary>
     public Func<StoreEndpoint, RequestBatches>? Batches { get; init; }
 
     /// <inheritdoc/>

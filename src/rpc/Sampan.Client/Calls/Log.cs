@@ -5,13 +5,6 @@ namespace Sampan.Calls;
 /// <summary>The log events of the client.</summary>
 internal static partial class Log
 {
-    [LoggerMessage(
-        27000,
-        LogLevel.Warning,
-        "a write changes several keys, and will fail if a split of their region separates them. Set "
-        + "SampanClientOptions.WritesAcrossRegions to true, unless a placement rule keeps the keys together")]
-    public static partial void WriteConfined(ILogger logger);
-
     [LoggerMessage(27001, LogLevel.Warning, "{Loss}")]
     public static partial void ValueLost(ILogger logger, string loss);
 

@@ -58,7 +58,7 @@ internal sealed class StoredOutbox(StoreHost host, TimeSpan requestTimeout)
         TryWriteAsync([.. rows.Select(row => WriteOperation.Delete(row.Key))], cancellation);
 
     private async Task<bool> TryWriteAsync(WriteOperation[] writes, CancellationToken cancellation) => writes is []
-        || (await _keys.Value.ExecuteAsync(writes, mayCross: true, isOfLock: false, cancellation).ConfigureAwait(false))
+        || (await _keys.Value.ExecuteAsync(writes, isOfLock: false, cancellation).ConfigureAwait(false))
         .Succeeded;
 
     /// <summary>Some rows without a gap, from one point in time.</summary>
