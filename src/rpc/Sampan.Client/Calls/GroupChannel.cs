@@ -17,6 +17,9 @@ internal sealed partial class GroupChannel : IGroupChannel
     // A store can accept a request and then lose its connection to the others. So another store is asked in time.
     private const int AttemptsPerTimeout = 3;
 
+    // An endpoint without runs is asked again after this time, because another program may serve its address.
+    private static readonly TimeSpan _singlesTime = TimeSpan.FromSeconds(1);
+
     private readonly ulong _group;
     private readonly GroupRoute _route;
     private readonly TimeSpan _attemptTimeout;

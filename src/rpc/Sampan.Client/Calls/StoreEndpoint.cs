@@ -27,6 +27,9 @@ internal sealed class StoreEndpoint(string address, Groups.GroupsClient client, 
         return new(traced, cancellationToken: ended);
     }
 
+    /// <summary>When it last answered that it has no method for runs; 0 if it never has.</summary>
+    public long LackedRunsAt { get; set; }
+
     /// <summary>Whether a member has named it. It is used only while no given address works.</summary>
     public bool IsLearned { get; init; }
 }
