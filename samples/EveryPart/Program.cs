@@ -18,7 +18,7 @@ if (args is ["local"])
 
 var builder = WebApplication.CreateBuilder(
 [
-    "--urls=http://127.0.0.1:0", "--SampanServices:LastGoodFile=last-good.json",
+    "--environment=Development", "--urls=http://127.0.0.1:0", "--SampanServices:LastGoodFile=last-good.json",
     "--SampanServices:StartTimeout=00:01:00", "--Sampan:RequestTimeout=1m", .. args,
 ]);
 builder.Logging.AddConsole(console => console.LogToStandardErrorThreshold = LogLevel.Trace);

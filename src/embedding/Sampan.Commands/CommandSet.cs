@@ -15,6 +15,11 @@ namespace Sampan;
 /// <remarks>
 /// A name never changes its meaning: two versions apply the same entries during an upgrade. A command with
 /// another effect gets a new name, and is refused until all members of the group have its code.
+/// <para>
+/// A request fails if JSON would lose a part of it or of its result, such as the properties of a derived class. Such a
+/// command or query throws a <see cref="CommandException"/> and is not sent. Such a result throws an
+/// <see cref="InvalidOperationException"/>, although its command is applied.
+/// </para>
 /// </remarks>
 /// <typeparam name="TState">
 /// The replicated state. Its JSON is the content of snapshots, unless it is an <see cref="IDurableState"/>.
@@ -28,9 +33,9 @@ public sealed class CommandSet<TState>
     private readonly List<StoredType> _all = [];
     private readonly Dictionary<Type, StoredType> _byType = [];
     private readonly JsonSerializerOptions _contract;
-    private readonly Lazy<Form> _numbered;
-    private readonly Form _named;
-    private readonly bool? _refusesPartialValues;
+    private readonly ValueWriter _requests;
+    private readonly Lazy<ValueWriter> _results;
+    private readonly Lazy<JsonTypeInfo<TState>> _state;
     private readonly NullCheck _nulls;
 
     /// <summary>
@@ -76,8 +81,9 @@ public sealed class CommandSet<TState>
     private CommandSet(JsonSerializerOptions json)
     {
         _contract = json;
-        _named = new Form(json);
-        _numbered = new(() => json.Converters.Count == 0 ? _named : new Form(JsonContract.WithEnumNumbers(json)));
+        _requests = new ValueWriter(json);
+        _results = new(() => json.Converters.Count == 0 ? _requests : new(JsonContract.WithEnumNumbers(json)));
+        _state = new(DescribeState);
         _nulls = new NullCheck(Json);
         if (!IsDurable)
         {
@@ -85,26 +91,20 @@ public sealed class CommandSet<TState>
         }
     }
 
-    /// <summary>
-    /// Whether a request fails if JSON would lose a part of it or of its result, such as the properties of a derived
-    /// class. Such a command or query throws a <see cref="CommandException"/> and is not sent. Such a result throws an
-    /// <see cref="InvalidOperationException"/>, although its command is applied. Otherwise, the loss is logged.
-    /// If you do not set this, stores and clients with the <c>Defaults</c> 0.3 refuse such values.
-    /// </summary>
-    public bool RefusesPartialValues
-    {
-        get => _refusesPartialValues ?? false;
-        init => _refusesPartialValues = value;
-    }
-
     /// <summary>Whether the state keeps its data on disk, and has no JSON.</summary>
     internal static bool IsDurable => typeof(IDurableState).IsAssignableFrom(typeof(TState));
 
     /// <summary>The JSON settings that read all types in the set.</summary>
-    internal JsonSerializerOptions Json => _named.Values.Json;
+    internal JsonSerializerOptions Json => _requests.Json;
 
     /// <summary>The JSON form of the state, which may be nested more deeply than a command.</summary>
-    internal JsonTypeInfo<TState> StateJson => _named.State;
+    internal JsonTypeInfo<TState> StateJson => _state.Value;
+
+    /// <summary>What a snapshot notes about the types of the state.</summary>
+    internal byte[] TypeNotes => field ??= [.. EnumTable.Encode(StateJson), .. InitialValues.Encode(StateJson)];
+
+    /// <summary>Writes results. Their enums are numbers, because a replay must give the recorded bytes.</summary>
+    internal ValueWriter Results => _results.Value;
 
     /// <summary>The state and the commands.</summary>
     internal IEnumerable<Type> Types =>
@@ -135,26 +135,17 @@ public sealed class CommandSet<TState>
         return this;
     }
 
-    /// <summary>Returns the writer of results, in which enums are numbers. Several stores can share this set.</summary>
-    internal ValueWriter ValuesFor(LossPolicy? losses) => ValuesOf(_numbered.Value, losses);
-
-    /// <summary>Returns the form in which the state is written.</summary>
-    internal JsonTypeInfo<TState> StateFor(LossPolicy? losses) => FormFor(losses).State;
-
-    /// <summary>Returns what a snapshot notes about the types of the state.</summary>
-    internal byte[] TypeNotesFor(LossPolicy? losses) => FormFor(losses).TypeNotes;
-
     /// <summary>
     /// Encodes a command without its position in a session. Throws if it cannot be read back, because then the group
     /// could not apply it; a <see cref="CommandException"/> if a member is null and must not be.
     /// </summary>
-    internal Memory<byte> Encode(IStateCommand<TState> command, LossPolicy? losses = null)
+    internal Memory<byte> Encode(IStateCommand<TState> command, bool refusesLoss = false)
     {
         ArgumentNullException.ThrowIfNull(command);
         var type = Find(command.GetType(), nameof(Command));
         // Before the serializer reads properties that are computed from others.
         Check(command);
-        var json = ValuesOf(FormFor(losses), losses).Write(command, type.Json.Type, losses?.Warn);
+        var json = _requests.Write(command, type.Json.Type, refusesLoss);
         Check(JsonSerializer.Deserialize(json, type.Json) as IStateCommand<TState>);
         return RequestFormat.EncodeCommand(type, json);
 
@@ -180,15 +171,14 @@ public sealed class CommandSet<TState>
     internal UInt128 HashOf(IStateCommand<TState> command)
     {
         var type = Find(command.GetType(), nameof(Command));
-        return CommandHash.Of(type, _named.Values.Write(command, type.Json.Type, warn: null));
+        return CommandHash.Of(type, _requests.Write(command, type.Json.Type, refusesLoss: false));
     }
 
     /// <summary>Encodes a query.</summary>
-    internal byte[] Encode(IStateQuery<TState> query, LossPolicy? losses = null)
+    internal byte[] Encode(IStateQuery<TState> query, bool refusesLoss = false)
     {
         var type = Find(query.GetType(), nameof(Query));
-        return RequestFormat.EncodeQuery(
-            type, ValuesOf(FormFor(losses), losses).Write(query, type.Json.Type, losses?.Warn));
+        return RequestFormat.EncodeQuery(type, _requests.Write(query, type.Json.Type, refusesLoss));
     }
 
     /// <summary>Reads a stored state. Throws an <see cref="InvalidDataException"/> if the class cannot.</summary>
@@ -229,10 +219,12 @@ public sealed class CommandSet<TState>
         return null;
     }
 
-    private Form FormFor(LossPolicy? losses) => losses?.NamesEnums() == true ? _named : _numbered.Value;
-
-    private ValueWriter ValuesOf(Form form, LossPolicy? losses) =>
-        _refusesPartialValues ?? losses?.RefusesByDefault ?? false ? form.WholeValues : form.Values;
+    private JsonTypeInfo<TState> DescribeState()
+    {
+        var deep = new JsonSerializerOptions(Json) { MaxDepth = JsonContract.DepthMax };
+        deep.MakeReadOnly();
+        return (JsonTypeInfo<TState>)deep.GetTypeInfo(typeof(TState));
+    }
 
     private void Add(string name, Type type, bool isCommand)
     {
@@ -258,32 +250,5 @@ public sealed class CommandSet<TState>
         var stored = new StoredType(bytes, Json.GetTypeInfo(type), isCommand) { Contract = _contract };
         _all.Add(stored);
         _byType.Add(type, stored);
-    }
-
-    // The writers for one form of enums.
-    private sealed class Form
-    {
-        private readonly Lazy<ValueWriter> _whole;
-        private readonly Lazy<JsonTypeInfo<TState>> _state;
-
-        public Form(JsonSerializerOptions json)
-        {
-            Values = new ValueWriter(json);
-            _whole = new(() => new ValueWriter(json) { RefusesLoss = true });
-            _state = new(() =>
-            {
-                var deep = new JsonSerializerOptions(Values.Json) { MaxDepth = JsonContract.DepthMax };
-                deep.MakeReadOnly();
-                return (JsonTypeInfo<TState>)deep.GetTypeInfo(typeof(TState));
-            });
-        }
-
-        public ValueWriter Values { get; }
-
-        public ValueWriter WholeValues => _whole.Value;
-
-        public JsonTypeInfo<TState> State => _state.Value;
-
-        public byte[] TypeNotes => field ??= [.. EnumTable.Encode(State), .. InitialValues.Encode(State)];
     }
 }

@@ -60,7 +60,7 @@ public sealed class Group<TState>
         {
             HasWaitingCallers = store.Host.HasWaitingCallers,
         };
-        _client = new StreamClient<TState>(commands, stream, store.Guards.Losses);
+        _client = new StreamClient<TState>(commands, stream);
         _meter = store.Meter;
     }
 

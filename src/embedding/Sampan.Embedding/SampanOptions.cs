@@ -1,5 +1,4 @@
 using System.Globalization;
-using Sampan.Base;
 using Sampan.Composition;
 using Sampan.Io;
 
@@ -13,15 +12,6 @@ public sealed record SampanOptions
 {
     private const string StoreMark = "{Store}";
 
-    private bool? _strict;
-
-    /// <summary>
-    /// The release whose defaults apply: <c>0.2</c>, <c>0.3</c> or <c>0.4</c>. From <c>0.3</c> on, likely mistakes are
-    /// refused instead of logged. An option that you set yourself keeps its value. Without this setting, the defaults
-    /// of 0.2 apply.
-    /// </summary>
-    public string? Defaults { get; set; }
-
     /// <summary>The name of the cluster. Stores of other clusters are refused.</summary>
     public string Cluster { get; set; } = "sampan";
 
@@ -32,7 +22,8 @@ public sealed record SampanOptions
 
     /// <summary>
     /// The stores of the cluster, including this one: ID and address (<c>host:port</c>) for connections between stores.
-    /// Without an entry, this store is alone and opens no port.
+    /// Without an entry, this store is alone and opens no port. A host creates such a store only in the environment
+    /// Development, so that a misspelled section cannot begin a separate cluster on each instance.
     /// </summary>
     public IDictionary<ulong, string> Stores { get; set; } = new Dictionary<ulong, string>();
 
@@ -98,21 +89,9 @@ public sealed record SampanOptions
     public long SnapshotBytesPerSecond { get; set; }
 
     /// <summary>
-    /// Whether the store refuses likely mistakes that it otherwise only logs: empty <see cref="Stores"/>, a restore
-    /// that lacks a group, <c>MapSampan</c> without a decision about access, a renamed property, and a replay that it
-    /// cannot verify. The default is true with <see cref="Defaults"/> 0.3, except that a host in the environment
-    /// Development can run alone.
-    /// </summary>
-    public bool Strict
-    {
-        // Code asks for its own case. All cases of this option have the same release, so any of them gives the default.
-        get => IsStrictAbout(DefaultCase.RestoreWithoutGroup);
-        set => _strict = value;
-    }
-
-    /// <summary>
-    /// Lets one build of the application start although it changes a stored state, or drops a part of it. The value is
-    /// the ID of that build, which the refusal prints. It has no effect on any other build.
+    /// Lets one build of the application continue although it changes a stored state, drops a part of it, or begins a
+    /// group that a restore lacks. The value is the ID of that build, which the refusal prints. It has no effect on any
+    /// other build.
     /// </summary>
     public string? AcceptChanges { get; set; }
 
@@ -121,17 +100,8 @@ public sealed record SampanOptions
     /// </summary>
     public SampanCertificates? Certificates { get; set; }
 
-    /// <summary>The defaults that <see cref="Defaults"/> selects.</summary>
-    internal ReleaseDefaults ReleaseDefaults => ReleaseDefaults.Of(Defaults);
-
-    /// <summary><see cref="Strict"/>, if the application has set it.</summary>
-    internal bool? ChosenStrict => _strict;
-
-    /// <summary>Whether the host runs in the environment Development.</summary>
-    internal bool IsInDevelopment { get; set; }
-
-    /// <summary>Whether empty <see cref="Stores"/> are a mistake.</summary>
-    internal bool RequiresStores => _strict ?? (ReleaseDefaults.Has(DefaultCase.EmptyStores) && !IsInDevelopment);
+    /// <summary>Whether a store without data needs <see cref="Stores"/>, as in a host outside Development.</summary>
+    internal bool RequiresStores { get; set; }
 
     /// <summary>The full path of the data directory.</summary>
     internal string FullDataPath => FullPathOf(DataPath.Trim().Replace(
@@ -154,9 +124,6 @@ public sealed record SampanOptions
     /// Throws an <see cref="ArgumentException"/> that names the setting, its value and what is allowed.
     /// </summary>
     public void Validate() => OptionRules.Check(this);
-
-    /// <summary>Whether the store refuses the mistake of a case that <see cref="Strict"/> overrides.</summary>
-    internal bool IsStrictAbout(DefaultCase defaultCase) => _strict ?? ReleaseDefaults.Has(defaultCase);
 
     private static string FullPathOf(string path) =>
         Path.TrimEndingDirectorySeparator(Path.GetFullPath(FileNames.Resolve(path)));

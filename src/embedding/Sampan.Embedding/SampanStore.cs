@@ -191,12 +191,13 @@ public sealed class SampanStore : IAsyncDisposable
 
     /// <summary>
     /// Replaces the addresses of the other stores, for settings that change while the store runs. Open connections
-    /// continue. Its own address needs a restart. Throws an <see cref="ArgumentException"/> for a wrong address.
+    /// continue. Its own address needs a restart. Throws an <see cref="ArgumentException"/> for a wrong address, or if
+    /// the list has become empty.
     /// </summary>
     public void SetStores(IDictionary<ulong, string> stores)
     {
         var changed = Options with { Stores = stores };
-        OptionRules.CheckStores(changed);
+        OptionRules.CheckChange(Options, changed);
         var peers = EmbeddedSettings.PeersOf(changed);
         Host.Transport?.SetPeers(peers);
         Creation.Listed = peers;
@@ -231,7 +232,7 @@ public sealed class SampanStore : IAsyncDisposable
         RestoredCluster.Check(Options, _files);
         if (!StoreBuilder.HasStore(_files, Options.FullDataPath))
         {
-            OptionRules.CheckFounders(Options);
+            OptionRules.CheckFirstStart(Options);
         }
 
         try
@@ -254,7 +255,7 @@ public sealed class SampanStore : IAsyncDisposable
             throw new SampanException(reason, exception);
         }
 
-        RestoredCluster.CheckGroups(Options, _files, Host);
+        RestoredCluster.CheckGroups(Options, _files, Host, Guards.Build);
     }
 
     /// <summary>Starts the store and creates its groups, if this store is one of their founders.</summary>

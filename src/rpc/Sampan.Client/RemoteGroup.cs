@@ -1,6 +1,5 @@
 using System.Runtime.CompilerServices;
 using Sampan.Calls;
-using Sampan.Json;
 using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Streams;
@@ -143,16 +142,11 @@ public sealed class RemoteGroup<TState>
     private readonly StreamClient<TState> _client;
     private readonly RemoteGroup _group;
 
-    internal RemoteGroup(
-        GroupChannel channel,
-        CommandSet<TState> commands,
-        TimeSpan requestTimeout,
-        TimeProvider time,
-        LossPolicy losses)
+    internal RemoteGroup(GroupChannel channel, CommandSet<TState> commands, TimeSpan requestTimeout, TimeProvider time)
     {
         Commands = commands;
         var stream = new CommandStream(channel, new RequestRetries(requestTimeout, time), new PoolCompletions());
-        _client = new StreamClient<TState>(commands, stream, losses);
+        _client = new StreamClient<TState>(commands, stream);
         _group = new RemoteGroup(channel, requestTimeout, time);
     }
 

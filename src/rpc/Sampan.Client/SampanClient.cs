@@ -3,7 +3,6 @@ using System.Diagnostics;
 using Grpc.Net.Client;
 using Microsoft.Extensions.Logging;
 using Sampan.Calls;
-using Sampan.Json;
 using Sampan.Routing;
 using Sampan.Sessions;
 using Sampan.Wire;
@@ -123,11 +122,7 @@ public sealed class SampanClient : IAsyncDisposable, IDisposable
         var known = _groups.GetOrAdd(
             group,
             static (number, all) => new RemoteGroup<TState>(
-                all.Client.NewChannel(number),
-                all.Commands,
-                all.Client._requestTimeout,
-                all.Client._time,
-                new LossPolicy(all.Client.WarnOfLoss, default)),
+                all.Client.NewChannel(number), all.Commands, all.Client._requestTimeout, all.Client._time),
             (Client: this, Commands: commands));
         return known is RemoteGroup<TState> typed && typed.Commands == commands
             ? typed
@@ -177,7 +172,7 @@ public sealed class SampanClient : IAsyncDisposable, IDisposable
         return new KeyValueStore(directory, _requestTimeout, _time)
         {
             Activities = _activities,
-            Warn = warning => Warn(Log.UnsafeCall, warning),
+            Warn = Warn,
         };
 
         RequestBatches Find(StoreEndpoint endpoint) => batches.GetOrAdd(
@@ -200,13 +195,11 @@ public sealed class SampanClient : IAsyncDisposable, IDisposable
         Context = CallsApplication ? CallerContext.Separate : CallerContext.Traced,
     };
 
-    private void WarnOfLoss(string loss) => Warn(Log.ValueLost, loss);
-
-    private void Warn(Action<ILogger, string> log, string warning)
+    private void Warn(string warning)
     {
         if (Logger is { } logger)
         {
-            log(logger, warning);
+            Log.UnsafeCall(logger, warning);
             return;
         }
 

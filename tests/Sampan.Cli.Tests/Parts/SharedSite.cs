@@ -103,6 +103,7 @@ public sealed class SharedSite : IAsyncLifetime
             $"--SampanServices:LastGoodFile={_folder}/last-good.json",
             $"--SampanServices:SecretKeyFile={_folder}/reader.key",
             $"--Sampan:DataPath={_folder}/embedded", "--Sampan:RequestTimeout=5m", "--Quotas:calls:PerSecond=100",
+            "--environment=Development",
         ]);
         builder.Logging.ClearProviders();
         builder.AddSampanServices("shop");

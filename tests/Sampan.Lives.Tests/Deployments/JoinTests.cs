@@ -138,7 +138,7 @@ public sealed class JoinTests(Simulator simulator)
 
     private static ShopCluster Found(World world, int stores, Release? release = null)
     {
-        var shop = new ShopCluster(world, stores, "0.3");
+        var shop = new ShopCluster(world, stores);
         shop.Members.ForEach(member => shop.Start(member, release ?? new()));
         world.Repeat("pay", () => shop.Members[0].Call(store => shop.PayAsync(shop.Members[0], store, amount: 1)));
         world.Pass(TimeSpan.FromSeconds(10));

@@ -17,7 +17,7 @@ internal sealed class Maintainer(World world, ShopCluster shop)
     private List<Instance> Members => shop.Members;
 
     public static void Run(World world) =>
-        new Maintainer(world, new(world, world.Choose([1, 3, 3, 3]), world.Choose(["0.2", "0.3", "0.4"]))).Live();
+        new Maintainer(world, new(world, world.Choose([1, 3, 3, 3]))).Live();
 
     private void Live()
     {

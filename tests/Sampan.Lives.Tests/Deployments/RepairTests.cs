@@ -1,3 +1,5 @@
+using System.Text;
+using Sampan.Health;
 using Sampan.Lives.Tests.Embedded;
 using Sampan.Lives.Tests.Machines;
 
@@ -10,7 +12,7 @@ public sealed class RepairTests(Simulator simulator)
     [Fact]
     public Task An_outvoted_leader_stops_at_once_and_takes_the_state_of_the_majority() => simulator.RunAsync(world =>
     {
-        var shop = Found(world, 3, "0.2");
+        var shop = Found(world, 3);
         var wrong = shop.Members.Single(Leads);
         Spoil(world, shop, wrong);
         world.Await(() => wrong.Running!.Guards.Find(new(1))!.Trust.Now.Trust.IsWrong);
@@ -23,29 +25,27 @@ public sealed class RepairTests(Simulator simulator)
         Assert.Null(shop.Check(wrong));
     });
 
-    [Theory]
-    [InlineData("0.2", "readmit this store")]
-    [InlineData("0.3", "serves again")]
-    public Task A_store_that_differs_again_stays_available_but_is_not_ready(string defaults, string report) =>
-        simulator.RunAsync(world =>
-        {
-            var shop = Found(world, 3, defaults);
-            var wrong = shop.Members[0];
-            Spoil(world, shop, wrong);
-            world.Await(() => WasRepaired(wrong));
-            world.Pass(TimeSpan.FromSeconds(30));
+    [Fact]
+    public Task A_store_that_differs_again_stays_available_but_is_not_ready() => simulator.RunAsync(world =>
+    {
+        var shop = Found(world, 3);
+        var wrong = shop.Members[0];
+        Spoil(world, shop, wrong);
+        world.Await(() => WasRepaired(wrong));
+        world.Pass(TimeSpan.FromSeconds(30));
 
-            Spoil(world, shop, wrong);
-            world.Await(() => wrong.Running!.Guards.Problems.Any(one => one.IsUnready && one.Text.Contains(report)));
+        Spoil(world, shop, wrong);
+        world.Await(
+            () => wrong.Running!.Guards.Problems.Any(one => one.IsUnready && one.Text.Contains("serves again")));
 
-            Assert.Null(shop.Check(wrong));
-            Assert.Contains("is Degraded", wrong.FindProblem());
-        });
+        Assert.Null(shop.Check(wrong));
+        Assert.Contains("is Degraded", wrong.FindProblem());
+    });
 
     [Fact]
     public Task A_copy_of_a_wrong_store_does_not_outvote_the_right_one() => simulator.RunAsync(world =>
     {
-        var shop = Found(world, 3, "0.3");
+        var shop = Found(world, 3);
         var wrong = shop.Members.Single(Leads);
         var (right, copy) = (shop.Members.First(one => one != wrong), shop.Members.Last(one => one != wrong));
         copy.Kill();
@@ -68,7 +68,7 @@ public sealed class RepairTests(Simulator simulator)
     [Fact]
     public Task A_single_store_refuses_other_results_until_the_operator_accepts_them() => simulator.RunAsync(world =>
     {
-        var (shop, next) = (Found(world, 1, "0.2"), new Release(RaisesFee: true));
+        var (shop, next) = (Found(world, 1), new Release(RaisesFee: true));
         var only = shop.Members[0];
         Pay(world, shop, only, times: 1, amount: 50);
         only.Kill(losesPower: false);
@@ -86,7 +86,7 @@ public sealed class RepairTests(Simulator simulator)
     [Fact]
     public Task A_store_that_has_missed_a_rollback_contradicts_no_answer() => simulator.RunAsync(world =>
     {
-        var shop = Found(world, 3, "0.2");
+        var shop = Found(world, 3);
         var (away, others) = (shop.Members[2], shop.Members[..2]);
         away.Stop(isOrderly: true);
         foreach (var release in (Release[])[new(RaisesFee: true), new()])
@@ -107,7 +107,7 @@ public sealed class RepairTests(Simulator simulator)
     [InlineData(true)]
     public Task A_new_version_refuses_what_only_a_lost_store_can_tell(bool isRecorded) => simulator.RunAsync(world =>
     {
-        var (shop, next) = (Found(world, 3, "0.3"), new Release(RaisesFee: true));
+        var (shop, next) = (Found(world, 3), new Release(RaisesFee: true));
         shop.Members.ForEach(member => member.Stop(isOrderly: true));
         shop.Members.ForEach(member => shop.Start(member, new()));
         world.Repeat("fill", () => shop.Members[0].Call(store => shop.ShopOf(shop.Members[0]).FillAsync(store, 1)));
@@ -126,7 +126,7 @@ public sealed class RepairTests(Simulator simulator)
     [Fact]
     public Task A_doubt_about_initial_values_does_not_hide_that_of_a_crash() => simulator.RunAsync(world =>
     {
-        var shop = new ShopCluster(world, 3, "0.3");
+        var shop = new ShopCluster(world, 3);
         shop.Members.ForEach(member => shop.Start(member, new()));
         world.Pass(TimeSpan.FromSeconds(10));
         var leader = shop.Members.Single(Leads);
@@ -145,21 +145,19 @@ public sealed class RepairTests(Simulator simulator)
         Assert.Contains("AcceptChanges", shop.AwaitService(others));
     });
 
+    /// <summary>Version 0.4 asks these questions before it writes enums as names, and before a command ID.</summary>
     [Fact]
-    public Task Enums_get_names_only_when_every_store_has_said_that_it_reads_them() => simulator.RunAsync(world =>
+    public Task A_store_says_that_it_reads_names_of_enums_and_command_IDs() => simulator.RunAsync(world =>
     {
-        var shop = new ShopCluster(world, 3, "0.2");
-        shop.Members.ForEach(member => shop.Start(member, new()));
-        Assert.Null(shop.AwaitService(shop.Members));
-        shop.Members.ForEach(member => member.Stop(isOrderly: true));
-        shop.Settings = shop.Settings with { Defaults = "0.3" };
+        var shop = Found(world, 3);
 
-        shop.Members[..2].ForEach(member => shop.Start(member, new()));
-        world.Pass(TimeSpan.FromSeconds(20));
-        Assert.False(shop.Members[0].Running!.Guards.Enums.IsOn);
-
-        shop.Start(shop.Members[2], new());
-        world.Await(() => shop.Members.TrueForAll(member => member.Running!.Guards.Enums.IsOn));
+        Assert.Null(shop.Members[0].Call(async store =>
+        {
+            var digest = await store.Host.Questions.AskAsync([2], Question.Digest, [], default);
+            var features = await store.Host.Questions.AskAsync([2], Question.Features, [], default);
+            Assert.NotEmpty(digest[2]);
+            Assert.Contains("command-ids", Encoding.UTF8.GetString(features[2]).Split(','));
+        }));
     });
 
     [Theory]
@@ -169,7 +167,7 @@ public sealed class RepairTests(Simulator simulator)
     [InlineData(3, "wipe")]
     public Task A_group_without_commands_keeps_its_initial_values(int stores, string end) => simulator.RunAsync(world =>
     {
-        var (shop, next) = (new ShopCluster(world, stores, "0.3"), new Release(LowersOverdraft: true));
+        var (shop, next) = (new ShopCluster(world, stores), new Release(LowersOverdraft: true));
         shop.Members.ForEach(member => shop.Start(member, new()));
         world.Pass(TimeSpan.FromSeconds(10));
         var upgraded = shop.Members[0];
@@ -192,9 +190,9 @@ public sealed class RepairTests(Simulator simulator)
         Assert.Equal(500, overdraft);
     });
 
-    private static ShopCluster Found(World world, int stores, string defaults)
+    private static ShopCluster Found(World world, int stores)
     {
-        var shop = new ShopCluster(world, stores, defaults);
+        var shop = new ShopCluster(world, stores);
         new Deployer(world, shop).Found();
         world.Pass(TimeSpan.FromSeconds(10));
         return shop;

@@ -14,7 +14,7 @@ public sealed class ShapeTests(Simulator simulator)
     [Fact]
     public Task A_new_property_is_refused_until_all_members_read_it() => simulator.RunAsync(world =>
     {
-        var (shop, next) = (new ShopCluster(world, 3, "0.3"), new Release { AddsTip = true });
+        var (shop, next) = (new ShopCluster(world, 3), new Release { AddsTip = true });
         new Deployer(world, shop).Found();
         var first = shop.Members[0];
         foreach (var member in shop.Members)
@@ -34,15 +34,12 @@ public sealed class ShapeTests(Simulator simulator)
     });
 
     [Theory]
-    [InlineData("0.3", 0, null)]
-    [InlineData("0.3", 5, null)]
-    [InlineData("0.4", 0, null)]
-    [InlineData("0.4", 5, "cannot read $.Later")]
-    public Task A_property_of_a_later_client_never_reaches_the_log(string defaults, int later, string? refusal) =>
+    [InlineData(0, null)]
+    [InlineData(5, "cannot read $.Later")]
+    public Task A_property_of_a_later_client_never_reaches_the_log(int later, string? refusal) =>
         simulator.RunAsync(world =>
         {
             var application = Application.In(world);
-            application.Settings.Defaults = defaults;
             new Operator(world, application).Found(members: 1);
             var instance = application.Members[0];
             var commands = new CommandSet<Journal>().Command<LaterAppend>("append");
@@ -52,8 +49,6 @@ public sealed class ShapeTests(Simulator simulator)
                 .ProposeAsync(new LaterAppend(0, later), term: null, default).AsTask());
 
             Assert.Contains(refusal ?? "accepted", failure ?? "accepted");
-            Assert.Equal(
-                later > 0 && refusal is null, world.Trace.Any(line => line.Contains("runs without that value")));
             var files = instance.Computer.Files;
             var folder = $"{Application.DataPath}/log";
             byte[] log = [.. files.List(folder).SelectMany(name => files.Peek($"{folder}/{name}"))];
@@ -63,7 +58,7 @@ public sealed class ShapeTests(Simulator simulator)
     [Fact]
     public Task The_log_line_of_a_failed_command_has_its_stack_trace() => simulator.RunAsync(world =>
     {
-        var shop = new ShopCluster(world, 1, "0.3");
+        var shop = new ShopCluster(world, 1);
         new Deployer(world, shop).Found();
 
         Assert.NotNull(shop.Members[0].Call(shop.ShopOf(shop.Members[0]).TripAsync));

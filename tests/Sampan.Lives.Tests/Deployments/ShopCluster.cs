@@ -16,14 +16,12 @@ internal sealed class ShopCluster
     private int _lastId;
     private int _open;
 
-    public ShopCluster(World world, int stores, string defaults)
+    public ShopCluster(World world, int stores)
     {
         _world = world;
         Members = [.. Enumerable.Range(1, stores).Select(id => new Instance(world, (ulong)id))];
         Settings = new()
         {
-            Defaults = defaults,
-            Strict = true,
             DataPath = Application.DataPath,
             Stores = Addresses,
             Founders = [.. Addresses.Keys],

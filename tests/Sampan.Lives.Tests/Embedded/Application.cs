@@ -20,7 +20,7 @@ internal sealed class Application(World world)
 
     public SortedDictionary<ulong, Receipts> Groups { get; } = [];
 
-    public SampanOptions Settings { get; set; } = new() { Defaults = "0.3", DataPath = DataPath };
+    public SampanOptions Settings { get; set; } = new() { DataPath = DataPath };
 
     public IJournals Journals { get; set; } = IJournals.InMemory;
 

@@ -7,13 +7,10 @@ namespace Sampan.Lives.Tests.Embedded;
 [Collection(Simulator.Shared)]
 public sealed class CreationTests(Simulator simulator)
 {
-    [Theory]
-    [InlineData("0.2")]
-    [InlineData("0.3")]
-    public Task A_readmitted_only_founder_joins_new_groups(string defaults) => simulator.RunAsync(world =>
+    [Fact]
+    public Task A_readmitted_only_founder_joins_new_groups() => simulator.RunAsync(world =>
     {
         var cluster = Application.In(world);
-        cluster.Settings.Defaults = defaults;
         var admin = new Operator(world, cluster);
         admin.Found(members: 1);
         admin.Grow();
@@ -24,26 +21,22 @@ public sealed class CreationTests(Simulator simulator)
         cluster.AssertLikeNew();
     });
 
-    [Theory]
-    [InlineData("0.2", 1)]
-    [InlineData("0.3", 0)]
-    public Task An_empty_founder_waits_for_a_silent_store_only_with_the_new_defaults(string defaults, int groups) =>
-        simulator.RunAsync(world =>
-        {
-            var cluster = Application.In(world);
-            cluster.Settings.Defaults = defaults;
-            var founder = cluster.Add();
-            cluster.Release();
-            var other = cluster.Add();
+    [Fact]
+    public Task An_empty_founder_waits_for_a_silent_store() => simulator.RunAsync(world =>
+    {
+        var cluster = Application.In(world);
+        var founder = cluster.Add();
+        cluster.Release();
+        var other = cluster.Add();
 
-            cluster.Start(founder);
-            Assert.True(world.RunUntil(() => founder.Running is not null, TimeSpan.FromSeconds(1)));
-            Assert.Equal(groups, founder.Running!.Raft.List().Count);
+        cluster.Start(founder);
+        Assert.True(world.RunUntil(() => founder.Running is not null, TimeSpan.FromSeconds(1)));
+        Assert.Empty(founder.Running!.Raft.List());
 
-            cluster.Start(other);
-            world.Repeat("become healthy", founder.FindProblem);
-            Assert.Null(founder.Running.Obstacle);
-        });
+        cluster.Start(other);
+        world.Repeat("become healthy", founder.FindProblem);
+        Assert.Null(founder.Running.Obstacle);
+    });
 
     [Fact]
     public Task A_store_stays_healthy_beside_the_group_of_another_version() => simulator.RunAsync(world =>

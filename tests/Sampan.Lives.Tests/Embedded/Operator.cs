@@ -1,5 +1,4 @@
 using Sampan.Backups;
-using Sampan.Base;
 using Sampan.Io;
 using Sampan.Lives.Tests.Machines;
 using Sampan.Model;
@@ -29,7 +28,6 @@ internal sealed class Operator(World world, Application application)
 
     public void Live()
     {
-        application.Settings.Defaults = world.Choose(["0.2", "0.3", "0.3"]);
         Found(world.Choose([1, 3]));
         for (var i = 0; i < Events; i++)
         {
@@ -125,11 +123,7 @@ internal sealed class Operator(World world, Application application)
         ChangeAll(MembershipChange.Replace(new(lost.Id), new(added.Id)), members => !Has(lost, members));
     }
 
-    // With the defaults of 0.2, an empty founder does not wait for stores that are down.
-    private void Readmit() => Readmit(
-        world.Choose(Members),
-        restartsAll: application.Settings.ReleaseDefaults.Has(DefaultCase.SilentStoreAtFounding)
-            && world.Random.Chance(1, 3));
+    private void Readmit() => Readmit(world.Choose(Members), restartsAll: world.Random.Chance(1, 3));
 
     private void RestartAll()
     {
@@ -142,7 +136,7 @@ internal sealed class Operator(World world, Application application)
         application.Release();
         foreach (var member in world.Shuffle(Members))
         {
-            // A strict store would rightly refuse a replay that it cannot verify. The lives of deployments test that.
+            // A store would rightly refuse a replay that it cannot verify. The lives of deployments test that.
             member.Stop(isOrderly: true);
             application.Start(member);
             world.Pass(world.UpTo(3));

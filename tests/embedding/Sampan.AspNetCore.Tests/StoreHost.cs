@@ -4,6 +4,7 @@ using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Sampan.TestSupport;
 
@@ -50,7 +51,8 @@ internal sealed class StoreHost : IAsyncDisposable
         HttpProtocols protocols = HttpProtocols.Http2,
         Action<SampanGroups>? groups = null)
     {
-        var builder = WebApplication.CreateSlimBuilder();
+        var builder = WebApplication.CreateSlimBuilder(
+            new WebApplicationOptions { EnvironmentName = Environments.Development });
         builder.Logging.ClearProviders();
         builder.WebHost.ConfigureKestrel(
             kestrel => kestrel.Listen(IPAddress.Loopback, 0, listen => listen.Protocols = protocols));
@@ -65,7 +67,7 @@ internal sealed class StoreHost : IAsyncDisposable
         var app = builder.Build();
         if (endpoints is null)
         {
-            app.MapSampan();
+            app.MapSampan().AllowAnonymous();
         }
         else
         {

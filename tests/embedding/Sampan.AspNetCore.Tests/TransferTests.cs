@@ -97,7 +97,7 @@ public sealed class TransferTests : IDisposable
         app =>
         {
             _services[index] = app.Services;
-            app.MapSampan();
+            app.MapSampan().AllowAnonymous();
         },
         groups: groups => groups.AddKeyValues());
 }

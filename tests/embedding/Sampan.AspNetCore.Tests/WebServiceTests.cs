@@ -83,11 +83,10 @@ public sealed class WebServiceTests : IDisposable
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task A_strict_store_serves_only_after_a_decision_about_access(bool isAnonymous)
+    public async Task A_store_serves_only_after_a_decision_about_access(bool isAnonymous)
     {
         await using var host = await StoreHost.StartAsync(
             _folder,
-            options => (options.Strict, options.Stores[1]) = (true, $"127.0.0.1:{Ports.Take(1)[0]}"),
             endpoints: app => _ = isAnonymous ? app.MapSampan().AllowAnonymous() : app.MapSampan());
         await using var client = new SampanClient(host.Address);
         var failure = await Record.ExceptionAsync(async () => await client.Group(1).ReadStatusAsync());

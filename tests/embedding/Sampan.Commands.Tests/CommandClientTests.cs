@@ -145,8 +145,7 @@ public abstract class CommandClientTests
         var single = new CommandClient<Bank>(TestMachine.Commands, _group, limit, _time);
         var stream = new StreamClient<Bank>(
             TestMachine.Commands,
-            new CommandStream(_group, new RequestRetries(limit, _time), new ThreadPoolCompletionQueue()),
-            losses: null);
+            new CommandStream(_group, new RequestRetries(limit, _time), new ThreadPoolCompletionQueue()));
         return _isStream
             ? new Caller(
                 (command, term) => stream.ProposeAsync(command, id: null, term, default),

@@ -49,7 +49,7 @@ internal sealed class GuardedReplica<TState> : IGuardHost
 
     public List<string> Reports { get; } = [];
 
-    public string Run(IStateCommand<TState> command) => Run(_commands.Encode(command, _rules.Losses));
+    public string Run(IStateCommand<TState> command) => Run(_commands.Encode(command, refusesLoss: true));
 
     public string Run(Memory<byte> command)
     {
@@ -95,7 +95,7 @@ internal sealed class GuardedReplica<TState> : IGuardHost
 
     public bool MaySpend(long bytes) => HasBudget;
 
-    private ReadOnlyMemory<byte> Apply(ReadOnlyMemory<byte> entry)
+    public ReadOnlyMemory<byte> Apply(ReadOnlyMemory<byte> entry)
     {
         var context = new ApplyContext();
         context.Add(isResultWanted: true);

@@ -1,4 +1,3 @@
-using Sampan.Base;
 using Sampan.Guarding;
 using Sampan.TestSupport;
 
@@ -49,13 +48,11 @@ public sealed class ReplayTests
     }
 
     [Theory]
-    [InlineData(false, false, "Tolerated")]
-    [InlineData(true, false, "OtherResults")]
-    [InlineData(true, true, "Tolerated")]
-    public void A_random_command_stops_only_a_store_with_the_new_defaults(bool isNew, bool isAccepted, string cause)
+    [InlineData(false, "OtherResults")]
+    [InlineData(true, "Tolerated")]
+    public void A_random_command_stops_the_store_unless_the_operator_accepts_it(bool isAccepted, string cause)
     {
-        var defaults = isNew ? ReleaseDefaults.Release03 : ReleaseDefaults.Release02;
-        var rules = new GuardRules { Build = 1, Defaults = defaults, AcceptsChanges = isAccepted };
+        var rules = new GuardRules { Build = 1, AcceptsChanges = isAccepted };
         var replica = new GuardedReplica<Account>(SetOf<Lottery>(), rules, Crash(new Lottery()));
         replica.Run(new Lottery());
         Assert.Equal(cause, $"{replica.Trust.Now.Trust.Causes}");

@@ -1,8 +1,6 @@
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization;
-using Sampan.Base;
-using Sampan.Json;
 using Sampan.Sessions;
 using Sampan.Shapes;
 
@@ -161,8 +159,13 @@ public sealed class ShapeTests
     private static string Fit<TOwn, TOther>(TOwn value, bool hasNames = true)
     {
         var (own, other) = (SetOf<TOwn>(), SetOf<TOther>());
-        var losses = new LossPolicy(_ => { }, hasNames ? ReleaseDefaults.Release03 : ReleaseDefaults.Release02);
-        var json = RequestFormat.JsonOf(own.Encode(new Put<TOwn>(value), losses));
+        var json = RequestFormat.JsonOf(own.Encode(new Put<TOwn>(value), refusesLoss: true));
+        if (!hasNames)
+        {
+            // A client of version 0.4 can send enums as numbers.
+            json = JsonSerializer.SerializeToUtf8Bytes(new Put<TOwn>(value), own.Results.Json);
+        }
+
         var fit = new ShapeFit(own.Find("put"u8, isCommand: true)!, json);
         if (fit.FindUnread(CommandShape.Parse(other.CommandShapes.Single())) is { } path)
         {

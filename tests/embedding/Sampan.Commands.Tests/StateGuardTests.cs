@@ -1,18 +1,18 @@
-using System.Buffers;
 using System.Text;
 using System.Text.Json.Serialization;
-using Sampan.Base;
+using System.Text.Json.Serialization.Metadata;
 using Sampan.Guarding;
 using Sampan.Json;
 using Sampan.Machine;
 using Sampan.Sessions;
-using Sampan.TestSupport;
 
 namespace Sampan.Commands.Tests;
 
 /// <summary>Purpose: what JSON or a changed class would lose is reported before it is lost.</summary>
 public sealed class StateGuardTests
 {
+    private static readonly GuardRules _accepting = new() { AcceptsChanges = true };
+
     private readonly GuardedReplica<Shop> _shop = new(new CommandSet<Shop>().Command<Edit>("edit"));
 
     [Theory]
@@ -36,9 +36,8 @@ public sealed class StateGuardTests
     [InlineData("derived", "$.Last loses its type Gift")]
     public void A_large_state_that_JSON_would_change_stays_in_the_log(string edit, string problem)
     {
-        var strict = new GuardedReplica<Shop>(
-            new CommandSet<Shop>().Command<Edit>("edit"), new() { ChosenStrict = true });
-        foreach (var replica in new[] { _shop, strict })
+        var accepting = new GuardedReplica<Shop>(new CommandSet<Shop>().Command<Edit>("edit"), _accepting);
+        foreach (var replica in new[] { _shop, accepting })
         {
             replica.Run(new Edit("large"));
             Assert.Null(replica.Check());
@@ -47,9 +46,11 @@ public sealed class StateGuardTests
             Assert.Contains(problem, replica.Machine.SnapshotObjection);
         }
 
-        Assert.Contains(problem, Assert.Throws<InvalidOperationException>(strict.Machine.BeginSnapshot).Message);
-        _shop.Machine.BeginSnapshot().Dispose();
-        Assert.StartsWith("A backup differs from the state.", _shop.Reports[^1]);
+        var refusal = Assert.Throws<InvalidOperationException>(_shop.Machine.BeginSnapshot).Message;
+        Assert.Contains(problem, refusal);
+        Assert.EndsWith("To save a backup without that value, set the option AcceptChanges to 00000000.", refusal);
+        accepting.Machine.BeginSnapshot().Dispose();
+        Assert.StartsWith("A backup differs from the state.", accepting.Reports[^1]);
     }
 
     [Theory]
@@ -74,11 +75,37 @@ public sealed class StateGuardTests
         Assert.Null(_shop.Machine.SnapshotObjection);
         _shop.Run(new Edit(new string('x', 17_000_000)));
         Assert.Contains("is also referenced", _shop.Machine.SnapshotObjection);
-        Assert.Equal((ReloadNeed.None, _shop.State.Last), (_shop.Trust.Need, _shop.State.Items["a"]));
+        Assert.Equal((false, _shop.State.Last), (_shop.Trust.NeedsReload, _shop.State.Items["a"]));
 
         _shop.Reload(ReloadNeed.Overdue);
         Assert.Contains("A reload has changed the state", _shop.Reports[^1]);
         Assert.Null(_shop.Machine.SnapshotObjection);
+    }
+
+    [Theory]
+    [InlineData("shared", false, "without that value, set the option AcceptChanges to 00000abc.")]
+    [InlineData("shared", true, null)]
+    [InlineData("cycle", true, "the store keeps all commands, so nothing is lost.")]
+    public void A_state_that_stays_inexact_stops_its_group_unless_the_operator_accepts_a_reload(
+        string edit, bool isAccepted, string? refusal)
+    {
+        var commands = new CommandSet<Shop>().Command<Edit>("edit");
+        var rules = new GuardRules { Build = 0xabc, AcceptsChanges = isAccepted };
+        var keeper = new StateKeeper<Shop>(_shop.Machine.Inner, commands, rules, _shop.Trust, _shop);
+        _shop.Run(new Edit(edit));
+        keeper.Begin(history: null, sizeBytes: 0, wasInexact: true);
+        keeper.Inspect();
+        Assert.False(keeper.NeedsReload);
+
+        var megabyte = new byte[1024 * 1024];
+        for (var i = 0; i <= 1024; i++)
+        {
+            keeper.EndBatch();
+            keeper.Record(default, megabyte);
+        }
+
+        Assert.Equal(refusal is null, keeper.NeedsReload);
+        Assert.EndsWith(refusal ?? "continues", Record.Exception(keeper.EndBatch)?.Message ?? "continues");
     }
 
     [Fact]
@@ -96,13 +123,13 @@ public sealed class StateGuardTests
     }
 
     [Fact]
-    public void A_renamed_property_is_refused_and_a_removed_one_is_reported()
+    public void A_renamed_or_removed_property_is_refused()
     {
         var snapshot = SnapshotOf(new Named("tea"));
         Assert.StartsWith(
-            "The snapshot has Renamed.Name, but the class has Title instead. Nothing is lost.",
+            "The snapshot has Renamed.Name, but the class does not, so loading drops that data. Nothing is lost.",
             Assert.Throws<InvalidDataException>(() => ReportsOf<Renamed>(snapshot)).Message);
-        Assert.Contains("loading drops that data", Assert.Single(ReportsOf<Removed>(snapshot)));
+        Assert.Throws<InvalidDataException>(() => ReportsOf<Removed>(snapshot));
         Assert.Empty(ReportsOf<Discarded>(snapshot));
         Assert.Empty(ReportsOf<Item>(snapshot));
         Assert.Empty(ReportsOf<Extended>(snapshot));
@@ -110,16 +137,14 @@ public sealed class StateGuardTests
         // A machine without a guard reads and writes the files of an earlier release.
         var earlier = new CommandStateMachine<Of<List<Named>>>(new());
         earlier.Install(snapshot);
-        Assert.Single(ReportsOf<Renamed>(new MemorySnapshot(earlier)));
-        Assert.Throws<InvalidDataException>(
-            () => ReportsOf<Renamed>(new MemorySnapshot(earlier), new() { ChosenStrict = true }));
+        Assert.Throws<InvalidDataException>(() => ReportsOf<Renamed>(new MemorySnapshot(earlier)));
     }
 
     [Fact]
-    public void The_new_defaults_drop_data_only_if_the_operator_accepts_it()
+    public void A_snapshot_drops_data_only_if_the_operator_accepts_it()
     {
         var snapshot = SnapshotOf(new Named("tea"));
-        var rules = new GuardRules { Defaults = ReleaseDefaults.Release03, Build = 0xabc };
+        var rules = new GuardRules { Build = 0xabc };
         Assert.EndsWith(
             "set the option AcceptChanges to 00000abc.",
             Assert.Throws<InvalidDataException>(() => ReportsOf<Removed>(snapshot, rules)).Message);
@@ -131,29 +156,35 @@ public sealed class StateGuardTests
     [Fact]
     public void An_earlier_version_drops_a_new_property_while_that_has_its_initial_value()
     {
-        var rules = new GuardRules { Defaults = ReleaseDefaults.Release03 };
-        Assert.Empty(ReportsOf<Removed>(SnapshotOf(new Preset()), rules));
-        Assert.Throws<InvalidDataException>(() => ReportsOf<Removed>(SnapshotOf(new Preset(Limit: 6)), rules));
-        Assert.Throws<InvalidDataException>(() => ReportsOf<Removed>(SnapshotOf(new Preset { Tags = ["b"] }), rules));
+        Assert.Empty(ReportsOf<Removed>(SnapshotOf(new Preset())));
+        Assert.Throws<InvalidDataException>(() => ReportsOf<Removed>(SnapshotOf(new Preset(Limit: 6))));
+        Assert.Throws<InvalidDataException>(() => ReportsOf<Removed>(SnapshotOf(new Preset { Tags = ["b"] })));
     }
 
     [Fact]
     public void Zero_and_false_are_data_if_the_initial_value_is_another()
     {
-        var rules = new GuardRules { Defaults = ReleaseDefaults.Release03 };
-        Assert.Empty(ReportsOf<Card>(SnapshotOf(new LaterCard("ann") { Number = 1 }), rules));
+        Assert.Empty(ReportsOf<Card>(SnapshotOf(new LaterCard("ann") { Number = 1 })));
         LaterCard[] changed = [new("ann", IsActive: false) { Number = 1 }, new("ann", Limit: 0) { Number = 1 }];
         foreach (var card in changed)
         {
-            Assert.Throws<InvalidDataException>(() => ReportsOf<Card>(SnapshotOf(card), rules));
+            Assert.Throws<InvalidDataException>(() => ReportsOf<Card>(SnapshotOf(card)));
         }
     }
 
     [Fact]
     public void A_new_and_a_retired_property_are_no_rename_while_nothing_is_lost()
     {
-        var rules = new GuardRules { Defaults = ReleaseDefaults.Release03 };
-        Assert.Empty(ReportsOf<ColoredCard>(SnapshotOf(new LaterCard("ann") { Number = 1 }), rules));
+        Assert.Empty(ReportsOf<ColoredCard>(SnapshotOf(new LaterCard("ann") { Number = 1 })));
+    }
+
+    [Fact]
+    public void The_refusal_names_the_property_that_has_data()
+    {
+        var snapshot = SnapshotOf(new LaterCard("ann", Limit: 3) { Number = 1 });
+        Assert.StartsWith(
+            "The snapshot has ColoredCard.Limit,",
+            Assert.Throws<InvalidDataException>(() => ReportsOf<ColoredCard>(snapshot)).Message);
     }
 
     [Fact]
@@ -176,35 +207,33 @@ public sealed class StateGuardTests
     public void A_collection_that_merges_stored_keys_is_noticed()
     {
         var snapshot = SnapshotOf(new Counts { All = { ["tea"] = 1, ["TEA"] = 2 } });
-        Assert.StartsWith("Loading the snapshot changes $.Value[*].All.", Assert.Single(ReportsOf<Merged>(snapshot)));
-        Assert.Throws<InvalidDataException>(
-            () => ReportsOf<Merged>(snapshot, new() { Defaults = ReleaseDefaults.Release03 }));
+        Assert.Throws<InvalidDataException>(() => ReportsOf<Merged>(snapshot));
+        Assert.StartsWith(
+            "Loading the snapshot changes $.Value[*].All.", Assert.Single(ReportsOf<Merged>(snapshot, _accepting)));
     }
 
     [Fact]
     public void An_inserted_member_of_an_enum_changes_no_stored_value()
     {
-        var names = new GuardRules { Losses = new(_ => { }, ReleaseDefaults.Release03) };
         var replica = new GuardedReplica<Of<List<Later.Side>>>(new());
-        replica.Machine.Install(SnapshotOf(Earlier.Side.Sell, names));
+        replica.Machine.Install(SnapshotOf(Earlier.Side.Sell));
         Assert.Equal([Later.Side.Sell], replica.State.Value);
 
-        Assert.Empty(ReportsOf<Later.Mode>(SnapshotOf(Later.Mode.Settled, names)));
-        Assert.Empty(ReportsOf<Later.Side>(SnapshotOf(Earlier.Side.Buy)));
+        Assert.Empty(ReportsOf<Later.Mode>(SnapshotOf(Later.Mode.Settled)));
+        Assert.Empty(ReportsOf<Later.Side>(NumbersOf(Earlier.Side.Buy)));
         Assert.StartsWith(
             "Side.Sell was stored as 1 at $.Value[*], but is now 2. Nothing is lost.",
-            Assert.Throws<InvalidDataException>(() => ReportsOf<Later.Side>(SnapshotOf(Earlier.Side.Sell))).Message);
+            Assert.Throws<InvalidDataException>(() => ReportsOf<Later.Side>(NumbersOf(Earlier.Side.Sell))).Message);
     }
 
     [Fact]
-    public void A_renamed_property_of_a_command_is_reported_or_stops_a_strict_store()
+    public void A_renamed_property_of_a_command_stops_the_group_unless_the_operator_accepts_it()
     {
         var command = RequestFormat.EncodeCommand("edit"u8, """{"Sort":"deep"}"""u8);
-        var strict = new GuardedReplica<Shop>(
-            new CommandSet<Shop>().Command<Edit>("edit"), new() { ChosenStrict = true });
-        _shop.Run(command);
-        Assert.Contains("\"edit\" with Edit.Sort instead of Kind", Assert.Single(_shop.Reports));
-        Assert.Contains("Nothing is lost", Assert.Throws<InvalidDataException>(() => strict.Run(command)).Message);
+        var accepting = new GuardedReplica<Shop>(new CommandSet<Shop>().Command<Edit>("edit"), _accepting);
+        accepting.Run(command);
+        Assert.Contains("\"edit\" with Edit.Sort instead of Kind", Assert.Single(accepting.Reports));
+        Assert.Contains("Nothing is lost", Assert.Throws<InvalidDataException>(() => _shop.Run(command)).Message);
     }
 
     [Fact]
@@ -244,32 +273,16 @@ public sealed class StateGuardTests
         StateDigest DigestOf(string set) => scan.Run(new(Encoding.UTF8.GetBytes($$"""{"Value":{{set}}}""")));
     }
 
-    [Theory]
-    [InlineData("state-history-1.txt")]
-    [InlineData("state-notes-1.txt")]
-    [InlineData("state-notes-1-initial-values.txt")]
-    [InlineData("state-notes-2.txt")]
-    public void A_stored_snapshot_restores_the_free_slot_of_a_dictionary(string name)
+    private static MemorySnapshot SnapshotOf<TItem>(TItem item, CommandSet<Of<List<TItem>>>? commands = null)
     {
-        var files = LinesOf(name).Select(line => line.Split(": "))
-            .Select(file => (file[0], new ReadOnlySequence<byte>(Convert.FromHexString(file[1]))));
-        var replica = new GuardedReplica<Of<Dictionary<string, int>>>(
-            new CommandSet<Of<Dictionary<string, int>>>().Command<Remove>("step"));
-        replica.Machine.Install(new MemorySnapshot(new FrozenFiles([.. files])));
-        Assert.Equal(LinesOf("state-notes-1-initial-values.txt"), replica.Snapshot().Contents);
-        replica.State.Value["c"] = 1;
-        Assert.Equal("""{"Value":{"c":1,"b":1}}""", replica.Json);
-
-        static string[] LinesOf(string file) =>
-            File.ReadAllLines(Path.Combine(RepositoryRoot.Path, "tests/compatibility", file));
-    }
-
-    private static MemorySnapshot SnapshotOf<TItem>(TItem item, GuardRules? rules = null)
-    {
-        var replica = new GuardedReplica<Of<List<TItem>>>(new(), rules);
+        var replica = new GuardedReplica<Of<List<TItem>>>(commands ?? new());
         replica.State.Value.Add(item);
         return replica.Snapshot();
     }
+
+    // A set with its own resolver writes enums as numbers.
+    private static MemorySnapshot NumbersOf<TItem>(TItem item) =>
+        SnapshotOf(item, new(new DefaultJsonTypeInfoResolver()));
 
     private static List<string> ReportsOf<TItem>(MemorySnapshot snapshot, GuardRules? rules = null)
     {
@@ -318,12 +331,6 @@ public sealed class StateGuardTests
         where TValue : new()
     {
         public TValue Value { get; set; } = new();
-    }
-
-    private sealed record Remove(int Number) : ICommand<Of<Dictionary<string, int>>, bool>
-    {
-        public bool Apply(Of<Dictionary<string, int>> state, CommandContext context) =>
-            (Number, context.Position.Index, context.Time.Ticks) == (7, 5, 9) && state.Value.Remove("a");
     }
 
     private sealed record Named(string Name);

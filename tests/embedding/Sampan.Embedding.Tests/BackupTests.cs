@@ -70,22 +70,27 @@ public sealed class BackupTests : IDisposable
     }
 
     [Fact]
-    public async Task A_forgotten_backup_is_refused_by_a_strict_store_and_otherwise_logged()
+    public async Task A_forgotten_backup_is_refused_until_the_operator_accepts_it()
     {
-        const string Mistake = "was restored without a backup of group 2.";
+        const string Mistake = "was restored without a backup of group 2";
         var restored = Restore(1, "new", await SaveOneAsync());
-        var strict = OptionsOf(1, "new", restored.Cluster) with { Founders = [1], Strict = true };
-        Assert.Contains(Mistake, (await Assert.ThrowsAsync<SampanException>(() => StartAsync(strict))).Message);
+        var options = Alone("new-1") with { Cluster = restored.Cluster };
+        var refusal = (await Assert.ThrowsAsync<SampanException>(() => StartAsync(options))).Message;
+        Assert.Contains(Mistake, refusal);
+        await Assert.ThrowsAsync<SampanException>(() => StartAsync(options with { AcceptChanges = "00000001" }));
 
         using var lines = new LogLines();
-        await using (var store = await SampanStore.StartAsync(strict with { Strict = false }, Declare, lines.Factory()))
+        var accepting = options with { AcceptChanges = refusal.Split("AcceptChanges to ")[1][..8] };
+        await using (var store = await SampanStore.StartAsync(accepting, Declare, lines.Factory()))
         {
             Assert.Contains(Mistake, string.Concat(lines.All));
             Assert.Equal(2, await store.Group<Counter>(1).ProposeAsync(new Counter.Add(1)));
+            Assert.Equal(1, await store.Group<Counter>(2).ProposeAsync(new Counter.Add(1)));
         }
 
         // A later version of the application can add a group.
-        await using var later = await SampanStore.StartAsync(strict, all => Declare(all.AddGroup<Counter>(3).Groups));
+        await using var later =
+            await SampanStore.StartAsync(options, all => Declare(all.AddGroup<Counter>(3).Groups));
     }
 
     [Fact]

@@ -1,12 +1,10 @@
 using System.Collections.Immutable;
 using System.Numerics;
 using System.Text.Json.Serialization;
-using Sampan.Io;
-using Sampan.TestSupport;
 
 namespace Sampan.Embedding.Tests;
 
-/// <summary>Purpose: a command or a result arrives whole, or its loss is logged or refused.</summary>
+/// <summary>Purpose: a command or a result arrives whole, or its loss is refused.</summary>
 [Trait("Level", "Slow")]
 public sealed class PartialValueTests : IDisposable
 {
@@ -21,28 +19,11 @@ public sealed class PartialValueTests : IDisposable
     };
 
     private readonly string _folder = Directory.CreateTempSubdirectory("sampan-partial-").FullName;
-    private readonly LogLines _lines = new();
 
-    [Theory]
-    [InlineData(null, null)]
-    [InlineData(false, "0.3")]
-    public async Task Each_loss_is_logged_once(bool? refuses, string? defaults)
+    [Fact]
+    public async Task A_loss_is_refused_and_a_whole_value_is_not()
     {
-        await using var store = await StartAsync(refuses, defaults);
-        foreach (var (loss, call) in _calls)
-        {
-            await call(store.Group<Till>());
-            await call(store.Group<Till>());
-            Assert.Single(_lines.All, line => line.Contains(loss, StringComparison.Ordinal));
-        }
-    }
-
-    [Theory]
-    [InlineData(true, null)]
-    [InlineData(null, "0.3")]
-    public async Task On_request_a_loss_is_refused_and_a_whole_value_is_not(bool? refuses, string? defaults)
-    {
-        await using var store = await StartAsync(refuses, defaults);
+        await using var store = await StartAsync();
         var till = store.Group<Till>();
         foreach (var (loss, call) in _calls)
         {
@@ -58,25 +39,15 @@ public sealed class PartialValueTests : IDisposable
         Assert.Null(await till.ProposeAsync(new Give<Whole>()));
     }
 
-    public void Dispose()
-    {
-        _lines.Dispose();
-        Directory.Delete(_folder, recursive: true);
-    }
+    public void Dispose() => Directory.Delete(_folder, recursive: true);
 
-    private async Task<SampanStore> StartAsync(bool? refuses, string? defaults)
+    private Task<SampanStore> StartAsync()
     {
-        var commands = (refuses is { } chosen ? new CommandSet<Till> { RefusesPartialValues = chosen } : new())
+        var commands = new CommandSet<Till>()
             .Command<Pay>("pay").Command<Pile>("pile").Command<Quote>("quote").Command<Give<Money?>>("money")
             .Command<Give<BigInteger>>("big").Command<Give<Hidden>>("hidden").Command<Give<Whole>>("whole");
-        var groups = new SampanGroups();
-        groups.AddGroup(1, commands);
         var options = new SampanOptions { DataPath = _folder, RequestTimeout = TimeSpan.FromMinutes(2) };
-        (options.Defaults, options.IsInDevelopment) = (defaults, true);
-        var store = new SampanStore(options, groups, new(), _lines.Factory());
-        store.Open();
-        await store.StartAsync(CancellationToken.None);
-        return store;
+        return SampanStore.StartAsync(options, groups => groups.AddGroup(1, commands));
     }
 
     private readonly struct Money(long cents)

@@ -8,12 +8,6 @@ public sealed class TrustTests
 {
     private static readonly Doubts[] _singles = [.. Enum.GetValues<Doubts>().Where(one => int.IsPow2((int)one))];
 
-    private static readonly Doubts[] _settings =
-    [
-        new GuardRules { ChosenStrict = true }.Accepted, new GuardRules { ChosenStrict = false }.Accepted,
-        new GuardRules { AcceptsChanges = true }.Accepted,
-    ];
-
     // Three causes at once cover every combination that a rule looks at.
     private static readonly Trust[] _all =
     [
@@ -27,9 +21,9 @@ public sealed class TrustTests
         from trust in _all
         from happened in Enum.GetValues<TrustEvent>()
         from doubts in _singles.Prepend(Doubts.None)
-        from accepted in _settings
-        let step = trust.After(happened, doubts, accepted)
-        select new Row(trust, happened, doubts, accepted, step.Next, step.Actions);
+        from isAccepted in (bool[])[false, true]
+        let step = trust.After(happened, doubts, isAccepted)
+        select new Row(trust, happened, doubts, isAccepted, step.Next, step.Actions);
 
     [Fact]
     public void No_input_breaks_a_rule()
@@ -80,23 +74,22 @@ public sealed class TrustTests
     }
 
     [Fact]
-    public void An_answer_of_release_03_is_the_start_of_a_current_one()
+    public void An_answer_about_a_digest_has_the_fields_of_version_04()
     {
+        const string Fields = "0107000000000000000100000009" + "04" + "08000000" + "05000000";
         var answer = new DigestAnswer(new(TrustState.Unverifiable, Doubts.LostRecord), true, 7, new byte[] { 9 }, 5);
-        var earlier = Convert.FromHexString("020107000000000000000100000009");
+        var read = DigestAnswer.TryDecode(Convert.FromHexString($"02{Fields}"))!.Value;
 
-        Assert.Equal(earlier, answer.Encode()[..earlier.Length]);
-        Assert.Equal(
-            answer with { Digest = default }, DigestAnswer.TryDecode(answer.Encode())!.Value with { Digest = default });
-        Assert.Equal(
-            (answer.Trust, null), DigestAnswer.TryDecode(earlier) is { } read ? (read.Trust, read.Build) : default);
+        Assert.Equal($"00{Fields}", Convert.ToHexString(answer.Encode()));
+        Assert.Equal(answer with { Digest = read.Digest }, read);
+        Assert.Equal([9], read.Digest.ToArray());
+        Assert.Null(DigestAnswer.TryDecode([0]));
     }
 
     private static string? FindBrokenRule(Row row)
     {
         var (before, after) = (row.Trust, row.Next);
         var isAlone = row.Event is TrustEvent.NoPeerServes or TrustEvent.PeerMissing && before.Compares;
-        var isStrict = row.Accepted == Doubts.None;
         var isUnverified = before.Has(Doubts.LostRecord)
             || (before.Has(Doubts.Crashed) && row.Event == TrustEvent.PeerMissing);
         var isHarmless = !before.Has(Doubts.LostRecord | Doubts.Crashed) && row.Doubts == Doubts.None;
@@ -106,10 +99,10 @@ public sealed class TrustTests
             (before.IsWrong && !after.IsWrong && row.Event != TrustEvent.CopyInstalled, "Only a copy repairs"),
             (row.Event == TrustEvent.CopyInstalled && !after.Serves, "A copy ends all doubts"),
             (row.Event == TrustEvent.Found && after.Has(Doubts.Wrong) != after.IsWrong, "A wrong state does not serve"),
-            (isAlone && isStrict && isUnverified && after.Serves, "A strict store serves nothing unverified"),
+            (isAlone && !row.IsAccepted && isUnverified && after.Serves, "Nothing unverified is served"),
             (isAlone && isUnverified && after.Serves && !row.Actions.HasFlag(TrustActions.Warn), "Nothing is silent"),
             (isAlone && isHarmless && !after.Serves, "A replica against which nothing speaks serves"),
-            (isAlone && row.Accepted == _settings[2] && !after.Serves, "AcceptChanges ends every doubt"),
+            (isAlone && row.IsAccepted && !after.Serves, "AcceptChanges ends every doubt"),
             (after.IsRefused && after.State != before.State && row.Actions != TrustActions.Report, "It is logged"),
             (row.Actions.HasFlag(TrustActions.SaveState) && !after.Serves, "Only a trusted state is saved"),
             (row.Actions.HasFlag(TrustActions.AskForCopy) && !after.IsWrong, "Only a wrong state is replaced"),
@@ -118,5 +111,5 @@ public sealed class TrustTests
     }
 
     private readonly record struct Row(
-        Trust Trust, TrustEvent Event, Doubts Doubts, Doubts Accepted, Trust Next, TrustActions Actions);
+        Trust Trust, TrustEvent Event, Doubts Doubts, bool IsAccepted, Trust Next, TrustActions Actions);
 }

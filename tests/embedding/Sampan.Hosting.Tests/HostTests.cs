@@ -3,6 +3,7 @@ using System.Net.Sockets;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
+using Microsoft.Extensions.Hosting;
 using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
 
@@ -54,15 +55,37 @@ public sealed class HostTests : IDisposable
         }
     }
 
-    [Theory]
-    [InlineData("Strict", "true")]
-    [InlineData("Defaults", " 0.3")]
-    public async Task A_strict_store_does_not_run_alone_by_mistake(string setting, string value)
+    [Fact]
+    public async Task A_new_store_does_not_run_alone_by_mistake()
     {
-        var host = TestHost.Create(_folder, (setting, value));
+        var host = TestHost.CreateIn(Environments.Production, _folder);
         var failure = await Assert.ThrowsAsync<ArgumentException>(() => host.App.StartAsync());
         Assert.StartsWith("Stores is \"\"; it must be the addresses of all stores", failure.Message);
         Assert.Empty(Directory.GetFileSystemEntries(_folder));
+    }
+
+    [Fact]
+    [Trait("Level", "Slow")]
+    public async Task A_store_that_has_run_alone_continues_in_production()
+    {
+        await using (var first = await TestHost.StartAsync(_folder))
+        {
+            await first.PostAsync(5);
+        }
+
+        await using var host = TestHost.CreateIn(Environments.Production, _folder);
+        await host.App.StartAsync();
+        Assert.Equal(6, await host.PostAsync(1));
+    }
+
+    [Fact]
+    [Trait("Level", "Slow")]
+    public async Task A_listed_store_runs_alone_in_production_and_keeps_its_list()
+    {
+        await using var host = TestHost.CreateIn(Environments.Production, _folder, [.. FreePorts.Take(1)]);
+        await host.App.StartAsync();
+        Assert.Equal(1, await host.PostAsync(1));
+        Assert.Throws<ArgumentException>("Stores", () => host.Store.SetStores(new Dictionary<ulong, string>()));
     }
 
     [Fact]

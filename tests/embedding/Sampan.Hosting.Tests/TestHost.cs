@@ -3,6 +3,7 @@ using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
+using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 
 namespace Sampan.Hosting.Tests;
@@ -20,9 +21,12 @@ internal sealed class TestHost : IAsyncDisposable
 
     public HttpClient Client => new() { BaseAddress = new Uri(App.Urls.First()) };
 
-    public static TestHost Create(string folder, params (string Name, string? Value)[] settings)
+    public static TestHost Create(string folder, params (string Name, string? Value)[] settings) =>
+        CreateIn(Environments.Development, folder, settings);
+
+    public static TestHost CreateIn(string environment, string folder, params (string Name, string? Value)[] settings)
     {
-        var builder = WebApplication.CreateBuilder();
+        var builder = WebApplication.CreateBuilder(new WebApplicationOptions { EnvironmentName = environment });
         builder.Logging.ClearProviders();
         builder.Configuration.AddInMemoryCollection(new Dictionary<string, string?>
         {

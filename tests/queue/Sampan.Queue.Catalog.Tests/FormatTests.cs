@@ -146,7 +146,7 @@ public sealed class FormatTests
             var command = Assert.IsAssignableFrom<IStateCommand<CatalogState>>(
                 JsonSerializer.Deserialize(json, type.Json));
             Assert.Equal(Compact(json), Compact(JsonSerializer.Serialize(command, type.Json)));
-            command.Run(state, context, new Json.ResultWriter(commands.ValuesFor(losses: null)));
+            command.Run(state, context, new Json.ResultWriter(commands.Results));
         }
 
         Assert.Equal(Compact(expected), Compact(JsonSerializer.Serialize(state, TestCatalog.StateJson)));

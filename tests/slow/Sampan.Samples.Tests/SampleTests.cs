@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Text.Json.Nodes;
 using Sampan.TestClusters;
 using Sampan.TestSupport;
 using Sampan.TestSupport.Processes;
@@ -17,10 +18,10 @@ public sealed class SampleTests(SamplePackages packages) : IDisposable
     [Fact]
     public async Task The_counter_keeps_its_sum_when_it_is_killed()
     {
-        var counter = await StartAsync("Counter", 1);
+        var counter = await StartAloneAsync("Counter");
         Assert.Equal("5", await counter.SendAsync(HttpMethod.Post, "/5"));
         counter.Kill();
-        counter = await StartAsync("Counter", 1);
+        counter = await StartAloneAsync("Counter");
         Assert.Equal("5", await counter.GetAsync("/"));
     }
 
@@ -51,11 +52,11 @@ public sealed class SampleTests(SamplePackages packages) : IDisposable
     [Fact]
     public async Task Orders_take_articles_from_the_stock_and_are_kept_when_the_store_is_killed()
     {
-        var store = await StartAsync("KeyValues", 1);
+        var store = await StartAloneAsync("KeyValues");
         Assert.Equal("5", await store.SendAsync(HttpMethod.Post, "/tea/stock?count=5"));
         Assert.Equal("tea/order/00000001", await store.SendAsync(HttpMethod.Post, "/tea/orders?count=3"));
         store.Kill();
-        store = await StartAsync("KeyValues", 1);
+        store = await StartAloneAsync("KeyValues");
         Assert.Equal("-1", await store.SendAsync(HttpMethod.Post, "/tea/stock?count=-3"));
         Assert.Equal("""["tea/order/00000001: 3"]""", await store.GetAsync("/tea/orders"));
     }
@@ -174,6 +175,14 @@ public sealed class SampleTests(SamplePackages packages) : IDisposable
         }
 
         throw new InvalidOperationException("no store leads");
+    }
+
+    // The program gets the environment that `dotnet run` would give it.
+    private Task<SampleProcess> StartAloneAsync(string sample)
+    {
+        var path = Path.Combine(RepositoryRoot.Path, "samples", sample, "Properties", "launchSettings.json");
+        var variables = JsonNode.Parse(File.ReadAllText(path))!["profiles"]![0]!["environmentVariables"]!;
+        return StartAsync(sample, 1, $"--environment={variables["ASPNETCORE_ENVIRONMENT"]}");
     }
 
     private async Task<SampleProcess[]> StartClusterAsync(string sample) =>

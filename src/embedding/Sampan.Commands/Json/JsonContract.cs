@@ -27,7 +27,7 @@ internal static class JsonContract
         return options;
     }
 
-    /// <summary>The same settings without <see cref="EnumNames"/>. Every release reads what they write.</summary>
+    /// <summary>The same settings without <see cref="EnumNames"/>.</summary>
     public static JsonSerializerOptions WithEnumNumbers(JsonSerializerOptions settings)
     {
         var options = new JsonSerializerOptions(settings);

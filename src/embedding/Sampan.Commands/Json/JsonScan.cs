@@ -26,13 +26,10 @@ internal sealed class JsonScan
     public (string Name, string? Added)? Unknown { get; private set; }
 
     /// <summary>
-    /// Whether an unknown property has another value than its initial one. If that was not recorded, null, 0, false
-    /// and empty values count as initial. Empty values also do if the initial value is null.
+    /// The first unknown property that has another value than its initial one; null if there is none. If the initial
+    /// value was not recorded, null, 0, false and empty values count as initial. Empty values also do if it is null.
     /// </summary>
-    public bool HasUnknownData { get; private set; }
-
-    /// <summary>Whether each unknown property is recorded to have its initial value.</summary>
-    public bool DropsOnlyInitialValues { get; private set; }
+    public string? UnknownData { get; private set; }
 
     /// <summary>Whether an object lacks a property that its class always writes.</summary>
     public bool LacksProperty { get; private set; }
@@ -51,8 +48,9 @@ internal sealed class JsonScan
     /// <param name="omitsAbsent">Whether to omit the properties that the value never has. They may be new.</param>
     public StateDigest Run(ReadOnlySequence<byte> json, bool omitsAbsent = false)
     {
-        (Unknown, HasUnknownData, LacksProperty) = (null, false, false);
-        DropsOnlyInitialValues = true;
+        Unknown = null;
+        UnknownData = null;
+        LacksProperty = false;
         ObjectBytes = 0;
         _columns.ForEach(column => (column.Sum, column.IsMet) = (0, false));
         var reader = JsonImage.ReaderOf(json);
@@ -129,6 +127,12 @@ internal sealed class JsonScan
 
         return -1;
     }
+
+    // Returns null if the class keeps unknown properties.
+    private static string? DescribeUnknown(JsonColumn owner, string? name) =>
+        owner.Info is { } type && !type.Properties.Any(property => property.IsExtensionData)
+            ? StoredJson.Clean($"{TypeRules.NameOf(type.Type)}.{name}")
+            : null;
 
     private void Add(JsonColumn column, ulong hash)
     {
@@ -234,10 +238,11 @@ internal sealed class JsonScan
             {
                 Visit(ref reader, values, Hash64.Join(place, property.Id));
             }
-            else if (SkipUnread(ref reader, column, name) && !HasUnknownData)
+            else if (SkipUnread(ref reader, column, name) && UnknownData is null)
             {
                 // The first property with data is the one to report.
-                (HasUnknownData, unknown, Unknown) = (true, name, Unknown?.Added is null ? null : Unknown);
+                UnknownData = DescribeUnknown(column, name);
+                unknown = name;
             }
 
             unknown ??= name;
@@ -261,7 +266,6 @@ internal sealed class JsonScan
         }
 
         var isInitial = Initial?.IsInitial(owner.Info, name, value);
-        DropsOnlyInitialValues &= isInitial == true;
 
         // An application can delete a property that was never set, or set only to empty texts and collections.
         var isScalar = start.TokenType is JsonTokenType.Number or JsonTokenType.False;
@@ -276,12 +280,10 @@ internal sealed class JsonScan
 
     private void NoteUnknown(JsonColumn column, string name, long number)
     {
-        if (column.Info is { } type && !type.Properties.Any(property => property.IsExtensionData))
+        var added = Array.Find(column.Properties, one => one.IsAlwaysWritten && one.SeenIn < number);
+        if ((Unknown is null || added is not null) && DescribeUnknown(column, name) is { } described)
         {
-            var added = Array.Find(column.Properties, one => one.IsAlwaysWritten && one.SeenIn < number);
-            Unknown = Unknown is null || added is not null
-                ? (StoredJson.Clean($"{TypeRules.NameOf(type.Type)}.{name}"), added?.Info.Name)
-                : Unknown;
+            Unknown = (described, added?.Info.Name);
         }
     }
 }

@@ -8,8 +8,8 @@ namespace Sampan.Json;
 /// </summary>
 internal sealed class ResultWriter(ValueWriter values)
 {
-    /// <summary>Logs what the JSON of a result loses.</summary>
-    public Action<string>? Warn { get; set; }
+    /// <summary>Whether a result is refused if its JSON would lose a part of it.</summary>
+    public bool RefusesLoss { get; set; }
 
     /// <summary>The last result. The array is not used again.</summary>
     public byte[] Written { get; private set; } = [];
@@ -23,9 +23,9 @@ internal sealed class ResultWriter(ValueWriter values)
         LastType = typeof(TResult);
         try
         {
-            Written = Encode(ResultKind.Value, values.Write(result, typeof(TResult), Warn));
+            Written = Encode(ResultKind.Value, values.Write(result, typeof(TResult), RefusesLoss));
         }
-        catch (CommandException loss) when (values.RefusesLoss)
+        catch (CommandException loss) when (RefusesLoss)
         {
             // The caller must not conclude that its command had no effect.
             Refuse(ResultKind.Unreadable, loss.Message);

@@ -4,10 +4,7 @@ using System.Text.Json.Serialization.Metadata;
 
 namespace Sampan.Json;
 
-/// <summary>
-/// Finds the values of a type that do not come back from its JSON. A program that never uses them works, so callers
-/// only log them by default.
-/// </summary>
+/// <summary>Finds the values of a type that do not come back from its JSON.</summary>
 internal static class UnreadValues
 {
     /// <summary>Describes each lost value, and how to keep it.</summary>

@@ -10,68 +10,46 @@ internal sealed class ValueWriter
     private readonly JsonSerializerOptions _contract;
     private readonly JsonSerializerOptions _watched;
     private readonly ConcurrentDictionary<Type, JsonTypeInfo> _checked = new();
-    private readonly ConcurrentDictionary<string, bool> _known = new(StringComparer.Ordinal);
-
-    // The callbacks of the serializer do not know their caller, so any caller logs what they have found.
-    private readonly ConcurrentQueue<string> _warnings = new();
 
     /// <summary>A writer for the complete types of a <see cref="JsonContract"/>.</summary>
     public ValueWriter(JsonSerializerOptions contract)
     {
         _contract = contract;
         Json = JsonContract.ForUse(contract);
-        _watched = DerivedValues.Watch(Json, DerivedValues.FindLostClass, OnLoss);
+        _watched = DerivedValues.Watch(Json, DerivedValues.FindLostClass, Refuse);
         _watched.MakeReadOnly();
     }
 
     /// <summary>The settings for reading, and for writing without a check.</summary>
     public JsonSerializerOptions Json { get; }
 
-    /// <summary>Whether a loss throws a <see cref="CommandException"/>.</summary>
-    public bool RefusesLoss { get; init; }
-
     /// <summary>Returns the JSON of a value.</summary>
     /// <param name="value">The value.</param>
     /// <param name="declared">The type as which it will be read.</param>
-    /// <param name="warn">Gets each accepted loss once. Null for Sampan's own types.</param>
-    public byte[] Write<T>(T value, Type declared, Action<string>? warn)
+    /// <param name="refusesLoss">
+    /// Whether a loss throws a <see cref="CommandException"/>. Only Sampan's own types are written without this check.
+    /// </param>
+    public byte[] Write<T>(T value, Type declared, bool refusesLoss)
     {
-        var type = warn is null && !RefusesLoss
-            ? Json.GetTypeInfo(declared)
-            : _checked.GetOrAdd(declared, static (one, writer) => writer.Check(one), this);
-        var json = type is JsonTypeInfo<T> exact
+        var type = refusesLoss
+            ? _checked.GetOrAdd(declared, static (one, writer) => writer.Check(one), this)
+            : Json.GetTypeInfo(declared);
+        return type is JsonTypeInfo<T> exact
             ? JsonSerializer.SerializeToUtf8Bytes(value, exact)
             : JsonSerializer.SerializeToUtf8Bytes(value, type);
-        while (warn is not null && _warnings.TryDequeue(out var warning))
-        {
-            warn(warning);
-        }
-
-        return json;
     }
+
+    private static void Refuse(JsonTypeInfo type, string loss) =>
+        throw new CommandException($"the JSON of {TypeRules.NameOf(type.Type)} loses {loss.TrimEnd('.')}");
 
     private JsonTypeInfo Check(Type declared)
     {
         var type = _watched.GetTypeInfo(declared);
-        foreach (var loss in UnreadValues.Find(_contract.GetTypeInfo(declared)))
+        if (UnreadValues.Find(_contract.GetTypeInfo(declared)).FirstOrDefault() is { } loss)
         {
-            OnLoss(type, loss);
+            Refuse(type, loss);
         }
 
         return type;
-    }
-
-    private void OnLoss(JsonTypeInfo type, string loss)
-    {
-        var text = $"the JSON of {TypeRules.NameOf(type.Type)} loses {loss.TrimEnd('.')}";
-        if (RefusesLoss)
-        {
-            throw new CommandException(text);
-        }
-
-        if (_known.TryAdd(text, value: true))
-        {
-            _warnings.Enqueue(text);
-        }
     }
 }

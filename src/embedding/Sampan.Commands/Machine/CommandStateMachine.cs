@@ -30,7 +30,7 @@ internal sealed class CommandStateMachine<TState> : IStateMachine
     {
         Sessions = sessions;
         _commands = commands;
-        _result = new ResultWriter(commands.ValuesFor(losses: null));
+        _result = new ResultWriter(commands.Results);
     }
 
     /// <summary>The state, for reads on the thread that applies commands.</summary>
@@ -45,11 +45,11 @@ internal sealed class CommandStateMachine<TState> : IStateMachine
     /// <summary>Gets the state after commands or a snapshot, on the thread that applies them and sets this.</summary>
     public Action<TState>? Observer { get; set; }
 
-    /// <summary>What happens if the JSON of a result loses a part of it.</summary>
-    public LossPolicy? Losses
+    /// <inheritdoc cref="ResultWriter.RefusesLoss"/>
+    public bool RefusesLoss
     {
-        get;
-        init => (field, _result) = (value, new ResultWriter(_commands.ValuesFor(value)) { Warn = value?.Warn });
+        get => _result.RefusesLoss;
+        init => _result.RefusesLoss = value;
     }
 
     /// <summary>Completes when the state may have changed. Only the thread that applies commands can get it.</summary>
@@ -112,7 +112,7 @@ internal sealed class CommandStateMachine<TState> : IStateMachine
 
     /// <inheritdoc/>
     public ISnapshotWriter BeginSnapshot() => new FrozenFiles(
-        (SnapshotFiles.State, new(JsonSerializer.SerializeToUtf8Bytes(State, _commands.StateFor(Losses)))),
+        (SnapshotFiles.State, new(JsonSerializer.SerializeToUtf8Bytes(State, _commands.StateJson))),
         (SnapshotFiles.Sessions, new(Sessions.Encode())));
 
     /// <inheritdoc/>

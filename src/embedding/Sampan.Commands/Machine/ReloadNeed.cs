@@ -8,7 +8,7 @@ internal enum ReloadNeed : byte
     /// <summary>No reload.</summary>
     None = 0,
 
-    /// <summary>The replicas reload, unless the state would change. Only release 0.2 needs this.</summary>
+    /// <summary>The replicas reload, unless the state would change. Only versions up to 0.4 propose it.</summary>
     Due = 1,
 
     /// <summary>JSON has not restored the state for too long, so the replicas reload even if it changes.</summary>

@@ -16,7 +16,7 @@ internal static class SnapshotFiles
     /// <summary>A <see cref="CommandHistory"/>. It is empty if the JSON restores the state exactly.</summary>
     public const string History = "history";
 
-    /// <summary>The <see cref="SnapshotNotes"/>. Release 0.2 neither writes nor reads it.</summary>
+    /// <summary>The <see cref="SnapshotNotes"/>. Absent in a snapshot of version 0.2 or earlier.</summary>
     public const string Notes = "notes";
 
     /// <summary>The error for a snapshot without a state.</summary>

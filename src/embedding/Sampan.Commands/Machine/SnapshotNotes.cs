@@ -15,28 +15,30 @@ internal readonly record struct SnapshotNotes(
     ReadOnlyMemory<byte> Types,
     ReadOnlyMemory<byte> Results)
 {
-    private const byte PlainFormat = 1, Format = 2;
+    private const byte Format = 1, ExactFormat = 2;
 
-    /// <summary>Whether the JSON is exact beside a <see cref="ReloadHistory"/>. Needs format 2.</summary>
-    public bool HasReloadHistory { get; init; }
+    /// <summary>
+    /// Whether the JSON is exact although the history has commands. Only versions 0.3 and 0.4 write such a snapshot.
+    /// </summary>
+    public bool HasNeedlessHistory { get; private init; }
 
-    /// <summary>Reads the file of a snapshot, which an earlier release does not write.</summary>
+    /// <summary>Reads the file of a snapshot. Without that file, the notes are empty.</summary>
     public static SnapshotNotes Decode(byte[]? bytes)
     {
         var reader = new ByteReader(bytes);
         var format = reader.Byte();
         var notes = new SnapshotNotes(reader.UInt64(), reader.Bytes(), reader.Bytes(), reader.Bytes(), reader.Bytes());
-        return bytes is null || (format is PlainFormat or Format && !reader.IsDamaged)
-            ? notes with { HasReloadHistory = format == Format }
+        return bytes is null || (format is Format or ExactFormat && !reader.IsDamaged)
+            ? notes with { HasNeedlessHistory = format == ExactFormat }
             : throw new InvalidDataException(
-                $"The notes in the snapshot do not have format {PlainFormat} or {Format}. Update this store.");
+                $"The notes in the snapshot do not have format {Format} or {ExactFormat}. Update this store.");
     }
 
     /// <summary>Returns the file.</summary>
     public byte[] Encode()
     {
         var writer = new ByteWriter();
-        writer.Byte(HasReloadHistory ? Format : PlainFormat);
+        writer.Byte(Format);
         writer.UInt64(Author);
         Array.ForEach([Layout, OriginLayout, Types, Results], part => writer.Bytes(part.Span));
         return writer.Finish();

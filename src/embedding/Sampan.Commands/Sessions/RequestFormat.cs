@@ -33,7 +33,6 @@ internal static class RequestFormat
 
     private const int CommandHeaderBytes = 25;
     private const int IdHeaderBytes = 26;
-    private const int FencedBytesMax = 16 * 1024;
 
     /// <summary>Encodes the opening of a session.</summary>
     public static byte[] EncodeOpen() => [Open];
@@ -59,10 +58,7 @@ internal static class RequestFormat
         return bytes;
     }
 
-    /// <summary>
-    /// Encodes a reload entry: a command without a name in session 0. That session
-    /// never exists, so an earlier release skips the entry.
-    /// </summary>
+    /// <summary>Encodes a reload entry: a command without a name in session 0, which never exists.</summary>
     public static byte[] EncodeReload(ReloadNeed need) => EncodeCommand([], [(byte)need]);
 
     /// <summary>Reads a reload entry. Returns <see cref="ReloadNeed.None"/> for other entries.</summary>
@@ -71,7 +67,7 @@ internal static class RequestFormat
             ? (ReloadNeed)need
             : ReloadNeed.None;
 
-    /// <summary>Encodes an entry at which all replicas check their state. Earlier releases skip it.</summary>
+    /// <summary>Encodes an entry at which all replicas check their state.</summary>
     public static byte[] EncodeCheck(ulong proposer) => EncodeCommand([], [0, .. BitConverter.GetBytes(proposer)]);
 
     /// <summary>Reads the proposer of a check entry. Returns null for other entries.</summary>
@@ -124,15 +120,12 @@ internal static class RequestFormat
 
     /// <summary>
     /// Encodes the fence of a command that was sent: a copy that calls its own number answered. No group runs it, or
-    /// any later arrival of that number or a lower one. It keeps the JSON, which release 0.3 checks, unless that is
-    /// so large that it may be the cause of the failure.
+    /// any later arrival of that number or a lower one. It omits the JSON, whose size may be the cause of the failure.
     /// </summary>
     public static byte[] EncodeFence(ReadOnlySpan<byte> command)
     {
         var named = NamedPartOf(command);
-        byte[] fence = named.Length <= FencedBytesMax
-            ? WithoutId(command).ToArray()
-            : [.. WithoutId(command)[..(CommandHeaderBytes + 1 + named[0])], .. "{}"u8];
+        byte[] fence = [.. WithoutId(command)[..(CommandHeaderBytes + 1 + named[0])], .. "{}"u8];
         var isCommand = TryReadCommand(fence, out var position);
         Invariant.Holds(isCommand);
         Place(fence, position with { Unanswered = position.Sequence + 1 });

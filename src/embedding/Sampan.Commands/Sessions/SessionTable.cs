@@ -41,7 +41,7 @@ internal sealed class SessionTable
     /// <summary>Number of sessions.</summary>
     public int Count => _byId.Count;
 
-    /// <summary>The IDs of callers; null until the first command with one. Earlier releases cannot read them.</summary>
+    /// <summary>The IDs of callers; null until the first command with one.</summary>
     public CommandIdTable? Ids { get; private set; }
 
     /// <summary>Returns the IDs, for a command that has one.</summary>

@@ -5,8 +5,8 @@ using Sampan.Json;
 namespace Sampan.Shapes;
 
 /// <summary>
-/// What one version of an application can read of a command. Its text travels among the names of the commands, where an
-/// earlier release takes it for one more name: the name of the command, a zero, and the JSON of its types.
+/// What one version of an application can read of a command. Its text travels among the names of the commands: the
+/// name of the command, a zero, and the JSON of its types.
 /// </summary>
 internal sealed class CommandShape
 {

@@ -5,7 +5,7 @@ using Sampan.Sessions;
 namespace Sampan.Streams;
 
 /// <summary>Sends the typed commands of an application through a stream, and its queries. Any thread.</summary>
-internal sealed class StreamClient<TState>(CommandSet<TState> commands, CommandStream stream, LossPolicy? losses)
+internal sealed class StreamClient<TState>(CommandSet<TState> commands, CommandStream stream)
     where TState : class, new()
 {
     /// <summary>The stream.</summary>
@@ -25,7 +25,7 @@ internal sealed class StreamClient<TState>(CommandSet<TState> commands, CommandS
         Memory<byte> bytes;
         try
         {
-            bytes = commands.Encode(command, losses);
+            bytes = commands.Encode(command, refusesLoss: true);
             if (id is not null)
             {
                 bytes = RequestFormat.AddId(bytes.Span, id, commands.HashOf(command));
@@ -46,7 +46,7 @@ internal sealed class StreamClient<TState>(CommandSet<TState> commands, CommandS
         IQuery<TState, TResult> query, ReadConsistency consistency, CancellationToken cancellation)
     {
         var read = await stream.Retries.SendAsync(
-            (Stream: stream, Query: commands.Encode(query, losses), Consistency: consistency),
+            (Stream: stream, Query: commands.Encode(query, refusesLoss: true), Consistency: consistency),
             consistency == ReadConsistency.Local ? RepeatedRequest.LocalRead : RepeatedRequest.Read,
             static (request, limit) => request.Stream.ReadAsync(request.Query, request.Consistency, limit),
             cancellation).ConfigureAwait(false);

@@ -1,7 +1,7 @@
 using System.Security.Cryptography;
 using System.Text;
-using Sampan.Base;
 using Sampan.Composition;
+using Sampan.Guarding;
 using Sampan.Io;
 using Sampan.Storage.Recovery;
 using Sampan.Store;
@@ -48,28 +48,41 @@ internal static class RestoredCluster
     }
 
     /// <summary>
-    /// Reports a group that would begin empty at the first start after a restore. With
-    /// <see cref="SampanOptions.Strict"/>, it throws a <see cref="SampanException"/> before the group is created.
+    /// Throws a <see cref="SampanException"/> if a group of the application would begin empty at the first start after
+    /// a restore, unless the operator accepts that for this build. The key-value store has a backup of its own, so a
+    /// restore without it is only reported.
     /// </summary>
-    public static void CheckGroups(SampanOptions options, IFileSystem files, StoreHost host)
+    public static void CheckGroups(SampanOptions options, IFileSystem files, StoreHost host, uint build)
     {
+        var path = options.FullDataPath;
         var missing = host.FindMissing()
             .Where(group => host.Find(group) is { IsMovable: false } && !host.WasRemoved(group)).ToArray();
-        if (missing.Length == 0 || host.Store.HadEntries
-            || FirstState.OriginIn(files, options.FullDataPath) is null
+        if (missing.Length == 0 || host.Store.HadEntries || FirstState.OriginIn(files, path) is null
             || !OptionRules.FoundersOf(options).Contains(options.Store))
         {
             return;
         }
 
-        var mistake = $"{options.FullDataPath} was restored without a backup of group {string.Join(", ", missing)}. "
-            + "Restore all stores again, with the files of all groups.";
-        if (options.IsStrictAbout(DefaultCase.RestoreWithoutGroup))
+        var declared = Array.FindAll(missing, group => host.Find(group) is { IsOfApplication: true });
+        if (declared.Length > 0)
         {
-            throw new SampanException($"{mistake} To begin with an empty group, start once with Strict = false.");
+            var lack = $"{path} was restored without a backup of group {string.Join(", ", declared)}";
+            if (!BuildId.IsAccepted(build, options))
+            {
+                throw new SampanException(
+                    $"{lack}. Restore all stores again, with the files of all groups. If the backups are older than "
+                    + $"the group, or to begin with an empty group, {BuildId.HowToAccept(build)} on all stores.");
+            }
+
+            host.Events.OnRemark($"{lack}, so the group begins empty.");
         }
 
-        host.Events.OnRemark($"{mistake} Otherwise the group begins empty.");
+        if (missing.Length > declared.Length)
+        {
+            host.Events.OnRemark(
+                $"{path} was restored without a backup of the key-value store, so the key-value store begins empty. "
+                + "If you have that file, restore all stores again, with all files.");
+        }
     }
 
     private static bool IsRestored(string name) => name.Length > Mark.Length + HashLength

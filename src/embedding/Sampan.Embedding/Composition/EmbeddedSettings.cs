@@ -39,7 +39,6 @@ internal static class EmbeddedSettings
                 SnapshotInterval = TimeSpan.FromSeconds(5),
             },
             Port = options.Stores.Count == 0 ? null : PortOf(options),
-            RemembersExclusion = options.ReleaseDefaults.Has(DefaultCase.RememberedExclusion),
             DataPath = options.FullDataPath,
             SegmentBytes = Math.Max(SegmentBytes, StoreBuilder.SegmentBytesOf(options.GroupsMax)),
         };

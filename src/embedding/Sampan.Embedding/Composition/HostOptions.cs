@@ -21,9 +21,6 @@ internal sealed record HostOptions
     /// <summary>The size of a log segment.</summary>
     public required int SegmentBytes { get; init; }
 
-    /// <summary>Whether a store that a recovery has excluded refuses to start again.</summary>
-    public required bool RemembersExclusion { get; init; }
-
     /// <summary>When a step of a worker counts as slow or stalled.</summary>
     public WorkerThreadOptions Watch
     {

@@ -1,4 +1,3 @@
-using Sampan.Base;
 using Sampan.Io;
 using Sampan.Model;
 using Sampan.Sessions;
@@ -21,7 +20,6 @@ internal static class OptionRules
     /// <summary>Throws an <see cref="ArgumentException"/> for the first setting that breaks a rule.</summary>
     public static void Check(SampanOptions options)
     {
-        ReleaseDefaults.Check(options.Defaults);
         Require(options.Cluster.Trim().Length > 0, nameof(options.Cluster), options.Cluster, "a name");
         Require(options.Store > 0, nameof(options.Store), $"{options.Store}", "above 0");
         CheckStores(options);
@@ -85,15 +83,47 @@ internal static class OptionRules
         }
     }
 
-    /// <summary>Checks the settings that may change while the store runs.</summary>
-    public static void CheckStores(SampanOptions options)
+    /// <summary>Checks the new <see cref="SampanOptions.Stores"/> of a store that runs.</summary>
+    public static void CheckChange(SampanOptions before, SampanOptions after)
+    {
+        Require(
+            after.Stores.Count > 0 || before.Stores.Count == 0,
+            nameof(after.Stores),
+            string.Empty,
+            "the addresses of all stores, including this one");
+        CheckStores(after);
+    }
+
+    /// <summary>The stores that create the groups.</summary>
+    public static ICollection<ulong> FoundersOf(SampanOptions options) => options.Founders.Count > 0 ? options.Founders
+        : options.Stores.Count > 0 ? options.Stores.Keys
+        : [options.Store];
+
+    /// <summary>
+    /// Checks that a store without data knows its cluster, and can create the groups if it is a founder. Later the
+    /// other founders may have left the cluster.
+    /// </summary>
+    public static void CheckFirstStart(SampanOptions options)
     {
         Require(
             options.Stores.Count > 0 || !options.RequiresStores,
             nameof(options.Stores),
             string.Empty,
-            "the addresses of all stores, even of a single one, because Defaults or Strict is set. Check the "
-            + "spelling of the section Sampan");
+            "the addresses of all stores outside the environment Development. Check the spelling of the section "
+            + $"Sampan. To run this store alone, list it, as in Stores:{options.Store} = 127.0.0.1:7001");
+        var stores = options.Stores.Keys.Append(options.Store).Distinct().Order().ToArray();
+        foreach (var founder in options.Founders.Contains(options.Store) ? options.Founders : [])
+        {
+            Require(
+                stores.Contains(founder),
+                nameof(options.Founders),
+                $"{founder}",
+                $"one of Stores ({string.Join(", ", stores)})");
+        }
+    }
+
+    private static void CheckStores(SampanOptions options)
+    {
         var addresses = new Dictionary<StoreAddress, ulong>();
         foreach (var (store, text) in options.Stores)
         {
@@ -113,28 +143,6 @@ internal static class OptionRules
             nameof(options.Store),
             $"{options.Store}",
             $"one of Stores ({known})");
-    }
-
-    /// <summary>The stores that create the groups.</summary>
-    public static ICollection<ulong> FoundersOf(SampanOptions options) => options.Founders.Count > 0 ? options.Founders
-        : options.Stores.Count > 0 ? options.Stores.Keys
-        : [options.Store];
-
-    /// <summary>
-    /// Checks that a store without data can create the groups, if it is a founder. Later the other founders may have
-    /// left the cluster.
-    /// </summary>
-    public static void CheckFounders(SampanOptions options)
-    {
-        var stores = options.Stores.Keys.Append(options.Store).Distinct().Order().ToArray();
-        foreach (var founder in options.Founders.Contains(options.Store) ? options.Founders : [])
-        {
-            Require(
-                stores.Contains(founder),
-                nameof(options.Founders),
-                $"{founder}",
-                $"one of Stores ({string.Join(", ", stores)})");
-        }
     }
 
     private static void CheckFile(string path, string name) => Require(

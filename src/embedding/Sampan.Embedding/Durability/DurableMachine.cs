@@ -51,7 +51,7 @@ internal sealed class DurableMachine<TState> : IDurableMachine, ITypedMachine<TS
         _folder = folder;
         _host = host;
         _context = context;
-        Inner = new(commands, new SessionTable { TracksAddedIds = true }) { Losses = group.Rules.Losses };
+        Inner = new(commands, new SessionTable { TracksAddedIds = true }) { RefusesLoss = true };
         _results = new ResultTotals(commands.Json);
         _records = new StateRecords(Inner.Sessions, _results);
         var stored = group.Rules.IsRecovered ? group.File.Read() : null;
@@ -200,7 +200,6 @@ internal sealed class DurableMachine<TState> : IDurableMachine, ITypedMachine<TS
         }
 
         _folder.DurableIndex = _records.Index;
-        _group.Trust.HasIds = Inner.Sessions.Ids is not null;
         return open;
     }
 
@@ -241,7 +240,6 @@ internal sealed class DurableMachine<TState> : IDurableMachine, ITypedMachine<TS
 
     private void Publish()
     {
-        _group.Trust.HasIds = Inner.Sessions.Ids is not null;
         _group.OnChanged();
         Inner.Notify();
     }

@@ -65,11 +65,6 @@ internal sealed class LocalChannel(GroupId group, StoreHost host) : IGroupChanne
         }
 
         var raft = Admit(isCommand: !isFence);
-        if (RequestFormat.HasId(command.Span) && await FindIdObstacleAsync(raft).ConfigureAwait(false) is { } obstacle)
-        {
-            throw new RaftException(obstacle.Code, obstacle.Outcome, obstacle.Message);
-        }
-
         var proposal = term is { } only
             ? raft.ProposeAsync(command, only, cancellation)
             : raft.ProposeAsync(command, cancellation);
@@ -87,16 +82,12 @@ internal sealed class LocalChannel(GroupId group, StoreHost host) : IGroupChanne
             return;
         }
 
-        var hasIds = Array.Exists(run.Commands, static command => RequestFormat.HasId(command.Span));
-        Check(run, hasIds ? await FindIdObstacleAsync(raft).ConfigureAwait(false) : null);
-        try
+        if (NeedsFit)
         {
-            await proposer.ProposeAsync(run).ConfigureAwait(false);
+            Fit(run);
         }
-        catch (RaftException) when (run.NeedsSingleCommands)
-        {
-            await SingleCommands.ProposeAsync(this, run).ConfigureAwait(false);
-        }
+
+        await proposer.ProposeAsync(run).ConfigureAwait(false);
     }
 
     /// <inheritdoc/>
@@ -121,21 +112,11 @@ internal sealed class LocalChannel(GroupId group, StoreHost host) : IGroupChanne
             ? Guards.Shapes.Fit(group, type, command, IsRemote)
             : command;
 
-    private ValueTask<RaftException?> FindIdObstacleAsync(IRaftGroup raft) =>
-        Guards?.Find(group) is { } guarded ? Guards.Ids.FindObstacleAsync(guarded, raft) : default;
-
     // Throws if the run has commands that a member could not read, and names all of them.
-    private void Check(CommandRun run, RaftException? idObstacle)
+    private void Fit(CommandRun run)
     {
-        var needsFit = NeedsFit;
-        for (var i = 0; i < run.Commands.Length && (needsFit || idObstacle is not null); i++)
+        for (var i = 0; i < run.Commands.Length; i++)
         {
-            if (idObstacle is not null && RequestFormat.HasId(run.Commands[i].Span))
-            {
-                run.Refuse(i, idObstacle);
-                continue;
-            }
-
             try
             {
                 run.Commands[i] = Fit(run.Commands[i]);

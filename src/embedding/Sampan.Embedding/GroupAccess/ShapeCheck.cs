@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using System.Text.Json;
-using Sampan.Base;
 using Sampan.Composition;
 using Sampan.Json;
 using Sampan.Model;
@@ -14,11 +13,10 @@ namespace Sampan.GroupAccess;
 /// Refuses a command that a member of its group would read only in part (docs/internals/trust.md). The store that takes
 /// the command from its caller decides, because only the classes that wrote it know its initial values. Any thread.
 /// </summary>
-internal sealed class ShapeCheck(StoreHost host, LossPolicy losses)
+internal sealed class ShapeCheck(StoreHost host)
 {
-    // The latest shape that each store has told of each command, and the commands of callers that were reported.
+    // The latest shape that each store has told of each command.
     private readonly ConcurrentDictionary<(StoreId Store, StoredType Command), CommandShape> _parsed = new();
-    private readonly ConcurrentDictionary<StoredType, bool> _reported = new();
 
     /// <summary>Whether any store has other commands than this one. Usually none has.</summary>
     public bool HasOthers => host.IsOpen && host.Store.OtherCommands.Count > 0;
@@ -111,21 +109,9 @@ internal sealed class ShapeCheck(StoreHost host, LossPolicy losses)
     private void DropForeign(ShapeFit fit, StoredType type)
     {
         fit.FindUnread(type.Shape);
-        if (fit.Foreign is not { } path)
-        {
-            return;
-        }
-
-        if (losses.Defaults.Has(DefaultCase.UnknownCommandProperty))
+        if (fit.Foreign is { } path)
         {
             throw Refuse(host.Self, type, path);
-        }
-
-        if (_reported.TryAdd(type, value: true))
-        {
-            losses.Warn(
-                $"a client has sent the command \"{type.Text}\" with {path}, which this store does not know, so "
-                + "the command runs without that value");
         }
     }
 

@@ -9,11 +9,9 @@ namespace Sampan.Guarding;
 /// <remarks>See docs/internals/disk-format.md. The head has its own checksum, so it outlasts a torn write.</remarks>
 /// <param name="Build">The <see cref="GuardRules.Build"/> that has applied the last command.</param>
 /// <param name="IsOutvoted">Whether the majority had another state.</param>
-/// <param name="Differs">See <see cref="ReplicaFacts.Differs"/>.</param>
 /// <param name="AgreedIndex">See <see cref="ReplicaFacts.AgreedIndex"/>.</param>
 /// <param name="CopiedIndex">See <see cref="ReplicaFacts.CopiedIndex"/>.</param>
-internal readonly record struct AppliedRecord(
-    uint Build, bool IsOutvoted, bool Differs, ulong AgreedIndex, ulong CopiedIndex)
+internal readonly record struct AppliedRecord(uint Build, bool IsOutvoted, ulong AgreedIndex, ulong CopiedIndex)
 {
     private const byte Format = 1;
 
@@ -40,7 +38,10 @@ internal readonly record struct AppliedRecord(
     {
         var reader = new ByteReader(bytes);
         var format = reader.Byte();
-        var head = new AppliedRecord(reader.UInt32(), reader.Flag(), reader.Flag(), reader.UInt64(), reader.UInt64());
+        var build = reader.UInt32();
+        var isOutvoted = reader.Flag();
+        _ = reader.Flag(); // Reserved.
+        var head = new AppliedRecord(build, isOutvoted, reader.UInt64(), reader.UInt64());
         if (format != Format || !IsIntact(ref reader, bytes.Span))
         {
             return null;
@@ -65,7 +66,7 @@ internal readonly record struct AppliedRecord(
         writer.Byte(Format);
         writer.UInt32(Build);
         writer.Flag(IsOutvoted);
-        writer.Flag(Differs);
+        writer.Byte(0); // Reserved.
         writer.UInt64(AgreedIndex, CopiedIndex);
         writer.UInt32(Crc32C.Of(writer.Written));
         writer.Int64(BootTicks);

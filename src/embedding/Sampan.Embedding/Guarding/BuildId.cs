@@ -24,6 +24,12 @@ internal static class BuildId
     public static uint? TryParse(string? text) =>
         uint.TryParse(text, NumberStyles.HexNumber, CultureInfo.InvariantCulture, out var id) ? id : null;
 
+    /// <summary>Whether the operator accepts what a build changes.</summary>
+    public static bool IsAccepted(uint build, SampanOptions options) => TryParse(options.AcceptChanges) == build;
+
+    /// <summary>Returns the end of a sentence that says how to accept what a build changes.</summary>
+    public static string HowToAccept(uint build) => $"set the option AcceptChanges to {build:x8}";
+
     [UnconditionalSuppressMessage("Trimming", "IL2026", Justification = "A removed library is not used.")]
     private static void Add(Assembly assembly, HashSet<Assembly> found)
     {

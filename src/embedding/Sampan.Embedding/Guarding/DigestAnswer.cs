@@ -8,17 +8,10 @@ namespace Sampan.Guarding;
 /// <param name="IsPending">Whether it will have a digest, or another trust, when it has applied more.</param>
 /// <param name="CopiedIndex">Its <see cref="ReplicaFacts.CopiedIndex"/>.</param>
 /// <param name="Digest">The bytes of its digest; empty if it has none for that entry.</param>
-/// <param name="Build">Its <see cref="GuardRules.Build"/>; null for release 0.3.</param>
+/// <param name="Build">Its <see cref="GuardRules.Build"/>.</param>
 internal readonly record struct DigestAnswer(
-    Trust Trust, bool IsPending, ulong CopiedIndex, ReadOnlyMemory<byte> Digest, uint? Build)
+    Trust Trust, bool IsPending, ulong CopiedIndex, ReadOnlyMemory<byte> Digest, uint Build)
 {
-    // Release 0.3 knows only these levels, and sends neither its causes nor its build.
-    private static readonly Trust[] _levels =
-    [
-        new(TrustState.Serving), new(TrustState.Comparing, Doubts.OtherBuild),
-        new(TrustState.Unverifiable, Doubts.LostRecord), new(TrustState.AwaitingCopy, Doubts.OtherResults),
-    ];
-
     /// <summary>Whether other replicas can rely on this one.</summary>
     public bool Serves => Trust.Serves && !IsPending;
 
@@ -32,18 +25,16 @@ internal readonly record struct DigestAnswer(
         return new(trust, isPending, facts.CopiedIndex, check?.Digest?.Bytes ?? default, group.Rules.Build);
     }
 
-    /// <summary>Decodes an answer; null if the store has no running replica, or runs release 0.2.</summary>
+    /// <summary>Decodes an answer; null if the store has no running replica.</summary>
     public static DigestAnswer? TryDecode(byte[] bytes)
     {
         var reader = new ByteReader(bytes);
-        var answer =
-            new DigestAnswer(_levels[reader.Byte(highest: 3)], reader.Flag(), reader.UInt64(), reader.Bytes(), null);
-        if (reader.HasMore)
-        {
-            var trust = new Trust((TrustState)reader.Byte(), (Doubts)reader.Int32());
-            answer = answer with { Trust = trust, Build = reader.UInt32() };
-        }
-
+        _ = reader.Byte(); // Reserved.
+        var isPending = reader.Flag();
+        var copiedIndex = reader.UInt64();
+        var digest = reader.Bytes();
+        var trust = new Trust((TrustState)reader.Byte(), (Doubts)reader.Int32());
+        var answer = new DigestAnswer(trust, isPending, copiedIndex, digest, reader.UInt32());
         return reader.IsDamaged ? null : answer;
     }
 
@@ -51,19 +42,13 @@ internal readonly record struct DigestAnswer(
     public byte[] Encode()
     {
         var writer = new ByteWriter();
-        writer.Byte(Trust switch
-        {
-            { IsWrong: true } => 3,
-            _ when Trust.Has(Doubts.LostRecord) => 2,
-            { Serves: false } => 1,
-            _ => 0,
-        });
+        writer.Byte(0); // Reserved.
         writer.Flag(IsPending);
         writer.UInt64(CopiedIndex);
         writer.Bytes(Digest.Span);
         writer.Byte((byte)Trust.State);
         writer.Int32((int)Trust.Causes);
-        writer.UInt32(Build ?? 0);
+        writer.UInt32(Build);
         return writer.Finish();
     }
 }

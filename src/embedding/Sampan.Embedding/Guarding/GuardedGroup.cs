@@ -38,15 +38,11 @@ internal sealed class GuardedGroup(GroupId id, GuardRules rules, RecordFile file
     /// <summary>When the state is checked and compared.</summary>
     public CheckSchedule Schedule { get; } = new(host.Time);
 
-    /// <summary>Whether a member was of release 0.2 when it last answered. One job sets it.</summary>
-    public bool HasEarlierMember { get; set; }
-
     /// <summary>Whether its state machine was deleted. <see cref="DueGroups"/> guards it.</summary>
     public bool IsDeleted { get; set; }
 
     /// <summary>Whether no job has work for it. Only the job that compares the states asks.</summary>
-    public bool IsIdle => Trust is { Now.Trust.Serves: true, Need: not Machine.ReloadNeed.Due } && file.IsAtRest
-        && Schedule.IsComplete(Trust);
+    public bool IsIdle => Trust.Now.Trust.Serves && file.IsAtRest && Schedule.IsComplete(Trust);
 
     /// <summary>The replica; null if it has stopped, or if this state machine was deleted.</summary>
     public IRaftGroup? Running =>
@@ -97,10 +93,10 @@ internal sealed class GuardedGroup(GroupId id, GuardRules rules, RecordFile file
     }
 
     /// <summary>
-    /// Asks the other members about a check entry. Returns the answers of running replicas, the stores of release 0.2,
-    /// and whether all stores have answered.
+    /// Asks the other members about a check entry. Returns the answers of running replicas, and whether all stores have
+    /// answered.
     /// </summary>
-    public async Task<(Dictionary<ulong, DigestAnswer> Answers, ulong[] Earlier, bool IsComplete)> AskAsync(
+    public async Task<(Dictionary<ulong, DigestAnswer> Answers, bool IsComplete)> AskAsync(
         IRaftGroup raft, ulong index, CancellationToken cancellation)
     {
         var others = OthersOf(raft);
@@ -110,7 +106,7 @@ internal sealed class GuardedGroup(GroupId id, GuardRules rules, RecordFile file
                       let answer = DigestAnswer.TryDecode(one.Value)
                       where answer.HasValue
                       select (one.Key, answer.Value);
-        return (answers.ToDictionary(), [.. all.Keys.Where(store => all[store] is [])], all.Count == others.Length);
+        return (answers.ToDictionary(), all.Count == others.Length);
     }
 
     /// <summary>The other stores of the group.</summary>
@@ -189,20 +185,21 @@ internal sealed class GuardedGroup(GroupId id, GuardRules rules, RecordFile file
     public bool HasOtherShape(StoredType command) => guards.Shapes.FindOthers(id, command).Length > 0;
 
     /// <summary>Records a comparison. It is complete if every member has answered for the same index.</summary>
-    public void OnCompared((string Text, bool IsOutvoted)? difference, bool isComplete)
+    public void OnCompared(string? difference, bool isComplete)
     {
-        bool isNew, differs;
+        bool isNew;
         lock (_gate)
         {
-            isNew = _difference is null || (isComplete && _difference.Value.IsOutvoted != difference?.IsOutvoted);
-            _difference = isComplete ? difference : _difference ?? difference;
-            differs = _difference is not null;
+            isNew = _difference is null || (isComplete && _difference.Value.IsOutvoted);
+            if (isComplete || _difference is null)
+            {
+                _difference = difference is null ? null : (difference, IsOutvoted: false);
+            }
         }
 
-        Trust.Change(facts => facts with { Differs = differs || (facts.Differs && !isComplete) });
-        if (isNew && difference is var (text, _))
+        if (isNew && difference is not null)
         {
-            Report(text);
+            Report(difference);
         }
     }
 

@@ -1,5 +1,4 @@
 using System.Buffers;
-using Sampan.Base;
 using Sampan.GroupAccess;
 using Sampan.Json;
 using Sampan.Machine;
@@ -37,7 +36,7 @@ internal sealed class GuardedMachine<TState> : IGuardedStateMachine, ITypedMachi
         CommandSet<TState> commands, GuardRules rules, ReplicaTrust trust, IGuardHost host, byte[]? record)
     {
         (_commands, _rules, _trust, _host) = (commands, rules, trust, host);
-        Inner = new CommandStateMachine<TState>(commands) { Losses = rules.Losses };
+        Inner = new CommandStateMachine<TState>(commands) { RefusesLoss = true };
         _replay = new ReplayCheck<TState>(rules, trust, host, new ResultTotals(commands.Json), record);
         _keeper = new StateKeeper<TState>(Inner, commands, rules, trust, host) { KeepsHistory = _replay.IsPending };
     }
@@ -110,8 +109,7 @@ internal sealed class GuardedMachine<TState> : IGuardedStateMachine, ITypedMachi
             _replay.Save();
         }
 
-        _trust.Need = _keeper.Need;
-        _trust.HasIds = Inner.Sessions.Ids is not null;
+        _trust.NeedsReload = _keeper.NeedsReload;
         _host.OnChanged();
         Inner.Notify();
         return commands.Length;
@@ -120,9 +118,9 @@ internal sealed class GuardedMachine<TState> : IGuardedStateMachine, ITypedMachi
     /// <inheritdoc/>
     public void Read(ReadContext context, ReadOnlyMemory<byte> query) => Inner.Read(context, query);
 
-    /// <summary>Freezes the state for a backup. Throws if a strict store could not restore it exactly.</summary>
+    /// <summary>Freezes the state for a backup. Throws if it could not be restored exactly.</summary>
     public ISnapshotWriter BeginSnapshot() => Freeze(isBackup: true)
-        ?? throw new InvalidOperationException(_keeper.Loss);
+        ?? throw new InvalidOperationException(_keeper.ExplainLoss("save a backup without that value"));
 
     /// <inheritdoc/>
     public ISnapshotWriter? TryBeginSnapshot()
@@ -141,7 +139,6 @@ internal sealed class GuardedMachine<TState> : IGuardedStateMachine, ITypedMachi
         var loader = new SnapshotLoader<TState>(_keeper, _commands, _rules, _trust);
         (Inner.State, var isReplayed) = loader.Load(snapshot, notes);
         Inner.Sessions.Decode(SnapshotFiles.Read(snapshot, SnapshotFiles.Sessions));
-        _trust.HasIds = Inner.Sessions.Ids is not null;
         _trust.Change(facts => facts with { HasInitialValues = loader.IsOutdated });
         _replay.Installed(snapshot.Meta.Last, notes);
         _keeper.KeepsHistory = _replay.IsPending;
@@ -150,7 +147,7 @@ internal sealed class GuardedMachine<TState> : IGuardedStateMachine, ITypedMachi
             _keeper.Inspect();
         }
 
-        _trust.Need = _keeper.Need;
+        _trust.NeedsReload = _keeper.NeedsReload;
         _host.OnChanged();
         Inner.Notify();
     }
@@ -277,7 +274,7 @@ internal sealed class GuardedMachine<TState> : IGuardedStateMachine, ITypedMachi
         const string Remedy = "If you renamed the property, keep its stored name with [JsonPropertyName], and restart "
             + "the store.";
         var found = $"The log has a command \"{type.Text}\" with {name} instead of {added}";
-        if (_rules.IsStrictAbout(DefaultCase.RenamedCommandProperty) && !_rules.AcceptsChanges)
+        if (!_rules.AcceptsChanges)
         {
             throw new InvalidDataException(
                 $"{found}. Nothing is lost. {Remedy} To apply it without that value, {_rules.HowToAccept}.");
@@ -316,7 +313,7 @@ internal sealed class GuardedMachine<TState> : IGuardedStateMachine, ITypedMachi
         var (json, layout, _) = _keeper.Inspect();
         if (_keeper.Objection is { } loss)
         {
-            if (!isBackup || _rules.IsStrictAbout(DefaultCase.InexactBackup) || json is null)
+            if (!isBackup || !_rules.AcceptsChanges || json is null)
             {
                 return null;
             }
@@ -325,18 +322,9 @@ internal sealed class GuardedMachine<TState> : IGuardedStateMachine, ITypedMachi
         }
 
         // New code applies no command of an exact snapshot, and a backup should not contain deleted data.
-        var isExact = _keeper.Loss is null;
-        var history = (!isExact ? _keeper.History : layout.Length > 0 && !isBackup ? _keeper.Earlier.Commands : null)
-            ?? new([]);
+        var history = (_keeper.Loss is null ? null : _keeper.History) ?? new([]);
         var notes = new SnapshotNotes(
-            isBackup ? 0 : _rules.Store,
-            layout,
-            history.Layout,
-            _commands.TypeNotesFor(_rules.Losses),
-            _replay.Results.Encode())
-        {
-            HasReloadHistory = isExact && history.CommandBytes > 0,
-        };
+            isBackup ? 0 : _rules.Store, layout, history.Layout, _commands.TypeNotes, _replay.Results.Encode());
         (string, ReadOnlySequence<byte>)[] others =
         [
             (SnapshotFiles.Sessions, new(Inner.Sessions.Encode())), (SnapshotFiles.History, new(history.Encode())),

@@ -89,17 +89,12 @@ internal sealed class RecordFile(IFileSystem files, string dataPath, GroupId gro
         }
     }
 
-    /// <summary>Makes records durable, and an empty file beside them. The log reports a disk that fails.</summary>
-    public static bool TrySync(IEnumerable<RecordFile> records, IFileSystem files, string dataPath, string? mark = null)
+    /// <summary>Makes records durable. The log reports a disk that fails.</summary>
+    public static bool TrySync(IEnumerable<RecordFile> records, IFileSystem files, string dataPath)
     {
         try
         {
             files.CreateDirectory(Path.Combine(dataPath, Folder));
-            if (mark is not null)
-            {
-                files.Open(mark, FileOpenMode.CreateNew).Dispose();
-            }
-
             foreach (var record in records.Where(record => files.FileExists(record._path)))
             {
                 using var file = files.Open(record._path, FileOpenMode.ReadWrite);

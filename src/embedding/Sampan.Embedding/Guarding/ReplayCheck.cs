@@ -36,8 +36,7 @@ internal sealed class ReplayCheck<TState>
         IsNewBuild = found is not null && kept.Build != rules.Build;
         IsPending = kept.Last.Index > 0;
         _ofEarlierCommands = rules.DoubtAboutEarlierCommands(found);
-        trust.Change(
-            _ => new() { Differs = kept.Differs, AgreedIndex = kept.AgreedIndex, CopiedIndex = kept.CopiedIndex });
+        trust.Change(_ => new() { AgreedIndex = kept.AgreedIndex, CopiedIndex = kept.CopiedIndex });
         if (kept.IsOutvoted && !rules.AcceptsChanges)
         {
             trust.Raise(TrustEvent.Found, Doubts.Outvoted);
@@ -122,7 +121,6 @@ internal sealed class ReplayCheck<TState>
         var next = _record with
         {
             IsOutvoted = trust.Has(Doubts.Outvoted),
-            Differs = facts.Differs,
             AgreedIndex = facts.AgreedIndex,
             CopiedIndex = facts.CopiedIndex,
         };
@@ -160,11 +158,11 @@ internal sealed class ReplayCheck<TState>
         var hasState = Last.Index == _record.StateIndex;
         if (hasState && state.Digest().FindDifference(_record.State.Span) is { } path)
         {
-            Differ($"another state at {path}", state, isHarmless: false);
+            Differ($"another state at {path}");
         }
         else if (Last == _record.Last && Results.FindDifference(_record.Results.Span) is { } command)
         {
-            Differ($"other results of \"{command}\"", state, isHarmless: hasState);
+            Differ($"other results of \"{command}\"");
         }
         else if (Last == _record.Last)
         {
@@ -172,11 +170,10 @@ internal sealed class ReplayCheck<TState>
         }
     }
 
-    // An application whose commands were never deterministic has worked so far, and continues unless it opts in.
-    private void Differ(string what, StateKeeper<TState> state, bool isHarmless)
+    private void Differ(string what)
     {
         var reason = $"The replay of the commands up to entry {Last.Index} gives {what} than before the restart.";
-        if (_rules.AcceptsChanges || (!_rules.Defaults.Has(DefaultCase.NondeterministicReplay) && IsRandom()))
+        if (_rules.AcceptsChanges)
         {
             _trust.Note($"{reason} A command has changed, or is not deterministic.");
             _record = _record with { Last = default, StateIndex = 0, State = default };
@@ -186,8 +183,6 @@ internal sealed class ReplayCheck<TState>
         {
             _trust.Raise(TrustEvent.Found, Doubts.OtherResults, reason);
         }
-
-        bool IsRandom() => _record.Differs || (isHarmless && !IsNewBuild) || !(state.IsRepeatable() ?? IsNewBuild);
     }
 
     private void End(Doubts remaining)

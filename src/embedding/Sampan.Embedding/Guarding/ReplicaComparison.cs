@@ -1,4 +1,3 @@
-using Sampan.Base;
 using Sampan.Json;
 using Sampan.Machine;
 using Sampan.MultiRaft.Abstractions;
@@ -24,14 +23,15 @@ internal static class ReplicaComparison
             await group.WakeAsync(limit).ConfigureAwait(false);
         }
 
-        var (status, need) = (raft.Status, group.Trust.Need);
-        if (status.IsLeader && (need == ReloadNeed.Due || (need == ReloadNeed.Overdue && round.IsDue)))
-        {
-            await raft.ProposeAsync(RequestFormat.EncodeReload(need), status.Term, limit).ConfigureAwait(false);
-        }
-
+        var status = raft.Status;
         if (status.IsLeader && round.IsDue)
         {
+            if (group.Trust.NeedsReload)
+            {
+                var reload = RequestFormat.EncodeReload(ReloadNeed.Overdue);
+                await raft.ProposeAsync(reload, status.Term, limit).ConfigureAwait(false);
+            }
+
             await raft.ProposeAsync(RequestFormat.EncodeCheck(proposer: 0), status.Term, limit).ConfigureAwait(false);
         }
 
@@ -46,8 +46,7 @@ internal static class ReplicaComparison
         GuardedGroup group, IRaftGroup raft, StateCheck check, CancellationToken limit)
     {
         var (seen, members) = (group.Trust.Now, group.OthersOf(raft).Length + 1);
-        var (answers, earlier, haveAnswered) = await group.AskAsync(raft, check.Index, limit).ConfigureAwait(false);
-        group.HasEarlierMember = earlier.Length > 0 || (group.HasEarlierMember && !haveAnswered);
+        var (answers, _) = await group.AskAsync(raft, check.Index, limit).ConfigureAwait(false);
         var votes = (from one in answers.OrderBy(pair => pair.Key)
                      where one.Value is { Serves: true, Digest.IsEmpty: false }
                      let path = check.Digest?.FindDifference(one.Value.Digest.Span)
@@ -79,14 +78,10 @@ internal static class ReplicaComparison
         var text = $"After entry {check.Index}, the state differs from that of store "
             + $"{string.Join(" and ", largest.Select(vote => vote.Store))} at {largest[0].Path}. A command is not "
             + "deterministic or has changed, or a read has changed the state.";
-
-        // A repair is useless if the replica differs again, and impossible while JSON cannot restore the state.
-        var mayHelp = !group.WasRepaired && facts.Loss is null;
-        if (!isOutvoted || !(mayHelp || group.Rules.Defaults.Has(DefaultCase.RepeatedDivergence)))
+        if (!isOutvoted)
         {
-            var wrong = isOutvoted ? "this store" : "the stores whose state is wrong";
             group.OnCompared(
-                ($"{text} Correct the application, and then readmit {wrong}.", isOutvoted), isComplete || isOutvoted);
+                $"{text} Correct the application, and then readmit the stores whose state is wrong.", isComplete);
         }
         else if (facts.Checks.Contains(check))
         {

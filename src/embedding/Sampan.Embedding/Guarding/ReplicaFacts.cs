@@ -5,9 +5,6 @@ internal sealed record ReplicaFacts
 {
     private const int ChecksMax = 4;
 
-    /// <summary>Whether the replicas differ, although this one serves. It is stored.</summary>
-    public bool Differs { get; init; }
-
     /// <summary>Whether values come from initializers instead of a snapshot. Another version may have others.</summary>
     public bool HasInitialValues { get; init; } = true;
 

@@ -1,4 +1,3 @@
-using Sampan.Machine;
 using Sampan.MultiRaft.Abstractions;
 
 namespace Sampan.Guarding;
@@ -29,11 +28,8 @@ internal sealed class ReplicaTrust(GuardRules rules, IGuardHost host)
     /// <summary>How long the latest digest of a state on disk has taken.</summary>
     public TimeSpan DigestTime { get; set; }
 
-    /// <summary>Whether the group has applied a command with an ID, so that its members need that format.</summary>
-    public bool HasIds { get; set; }
-
-    /// <summary>Whether the replicas must reload.</summary>
-    public ReloadNeed Need { get; set; }
+    /// <summary>Whether the replicas must reload; see <see cref="StateKeeper{TState}.NeedsReload"/>.</summary>
+    public bool NeedsReload { get; set; }
 
     /// <summary>Changes the trust as <see cref="Trust.After"/> says, and takes its actions.</summary>
     /// <param name="happened">The event.</param>
@@ -47,7 +43,7 @@ internal sealed class ReplicaTrust(GuardRules rules, IGuardHost host)
         lock (_gate)
         {
             before = after = _now;
-            (var next, actions) = before.Trust.After(happened, doubts, rules.Accepted);
+            (var next, actions) = before.Trust.After(happened, doubts, rules.AcceptsChanges);
             if (seen is not null && !ReferenceEquals(seen, before))
             {
                 return;

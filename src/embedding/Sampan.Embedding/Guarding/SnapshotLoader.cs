@@ -1,5 +1,4 @@
 using System.Buffers;
-using Sampan.Base;
 using Sampan.Json;
 using Sampan.Machine;
 using Sampan.MultiRaft.Abstractions;
@@ -27,8 +26,7 @@ internal sealed class SnapshotLoader<TState>(
         {
             Refuse(
                 $"Loading the snapshot changes {path}",
-                "Look for a setter, constructor, converter or comparer that has changed or depends on the culture.",
-                rules.Defaults.Has(DefaultCase.ChangedSnapshotData));
+                "Look for a setter, constructor, converter or comparer that has changed or depends on the culture.");
         }
 
         return (state, isReplayed);
@@ -46,23 +44,22 @@ internal sealed class SnapshotLoader<TState>(
     private (TState State, StateDigest? Stored, bool IsReplayed) Read(ISnapshotSource snapshot, SnapshotNotes notes)
     {
         var (saved, history) = (SnapshotFiles.ReadState(snapshot), ReadHistory(snapshot, notes));
-        keeper.Earlier.Begin(saved?.Length ?? 0, () => ReadHistory(snapshot, notes));
         if (saved is not { } json)
         {
             if ((history ?? throw SnapshotFiles.Missing).Origin.Length > 0)
             {
-                Scan(new(history.Origin), notes, hasHistory: true);
+                Scan(new(history.Origin), notes);
             }
 
             keeper.Begin(history, history.Origin.Length, wasInexact: true);
             return (keeper.Replay(history), null, true);
         }
 
-        var stored = Scan(json, notes, history is not null);
-        history = notes.HasReloadHistory ? null : history;
+        var stored = Scan(json, notes);
+        history = notes.HasNeedlessHistory ? null : history;
         if (history is { CommandBytes: > 0 } && TryReplay(history, stored) is { } replayed)
         {
-            // Release 0.2 also saves the history of an exact state.
+            // A snapshot of version 0.2, which has no notes, also has the history of an exact state.
             keeper.Begin(history, json.Length, wasInexact: !notes.Results.IsEmpty);
             return (replayed, null, true);
         }
@@ -70,7 +67,6 @@ internal sealed class SnapshotLoader<TState>(
         var isKept =
             json.Length <= (keeper.KeepsHistory ? StateKeeper<TState>.CopyBytes : StateKeeper<TState>.SmallBytes);
         keeper.Begin(isKept ? new(json.ToArray()) { Layout = notes.Layout } : null, json.Length, wasInexact: false);
-        keeper.Earlier.Saved(json, hasSlots: !notes.Layout.IsEmpty);
         return (keeper.Load(json, notes.Layout.Span), history is { CommandBytes: > 0 } ? null : stored, false);
     }
 
@@ -91,35 +87,30 @@ internal sealed class SnapshotLoader<TState>(
         return null;
     }
 
-    private StateDigest Scan(ReadOnlySequence<byte> json, SnapshotNotes notes, bool hasHistory)
+    private StateDigest Scan(ReadOnlySequence<byte> json, SnapshotNotes notes)
     {
         var scan = new JsonScan(commands.StateJson) { Initial = new InitialValues(notes.Types.Span) };
         var digest = keeper.DigestOf(json, scan, omitsAbsent: true);
         IsOutdated = scan.LacksProperty || scan.Unknown is not null;
         if (EnumTable.FindShift(notes.Types.Span, scan) is { } shift)
         {
-            Refuse(shift, "Give the members of the enum their earlier numbers.", isRefused: true);
+            Refuse(shift, "Give the members of the enum their earlier numbers.");
         }
 
-        if (scan.Unknown is var (name, added) && (added is null ? scan.HasUnknownData : !scan.DropsOnlyInitialValues))
+        if (scan.UnknownData is { } name)
         {
             Refuse(
-                added is null
-                    ? $"The snapshot has {name}, but the class does not, so loading drops that data"
-                    : $"The snapshot has {name}, but the class has {added} instead",
+                $"The snapshot has {name}, but the class does not, so loading drops that data",
                 "If you renamed the property, keep its stored name with [JsonPropertyName]. To discard the data, keep "
-                + "the old property and mark it with [JsonIgnore].",
-                added is null
-                    ? rules.Defaults.Has(DefaultCase.ChangedSnapshotData)
-                    : rules.IsStrictAbout(DefaultCase.RenamedStateProperty) || hasHistory);
+                + "the old property and mark it with [JsonIgnore].");
         }
 
         return digest;
     }
 
-    private void Refuse(string change, string remedy, bool isRefused)
+    private void Refuse(string change, string remedy)
     {
-        if (isRefused && !rules.AcceptsChanges)
+        if (!rules.AcceptsChanges)
         {
             throw new InvalidDataException(
                 $"{change}. Nothing is lost. {remedy} To accept the change, {rules.HowToAccept}.");

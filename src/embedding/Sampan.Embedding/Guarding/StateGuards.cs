@@ -4,8 +4,6 @@ using Sampan.Composition;
 using Sampan.Durability;
 using Sampan.GroupAccess;
 using Sampan.Health;
-using Sampan.Json;
-using Sampan.Machine;
 using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Sessions;
@@ -39,18 +37,12 @@ internal sealed class StateGuards : IDisposable
         _options = options;
         _environment = environment;
         Log = log;
-        var enums = Enums = new EnumNaming(host, options, environment.Files);
         Budget = new DigestBudget(host.Time);
         Memory = new StateMemory(environment.Heap, host.Time, text => log.StoreWarning(text));
-        Losses = new(text => log.StoreWarning(text), options.ReleaseDefaults) { NamesEnums = () => enums.IsOn };
-        Shapes = new ShapeCheck(host, Losses);
-        Ids = new IdAdmission(host);
+        Shapes = new ShapeCheck(host);
         OnDisk = new DurableStates(host, environment.Files, options.FullDataPath, log);
         _build = new(() => BuildId.Of(types()));
         host.Questions.Answer(Question.Digest, Answer);
-
-        // A leader of release 0.2 proposes reloads only if every member answers this.
-        host.Questions.Answer(Question.State, _ => [0]);
     }
 
     /// <summary>The log of the store.</summary>
@@ -62,8 +54,8 @@ internal sealed class StateGuards : IDisposable
     /// <summary>Is raised when a record must be synced.</summary>
     public ChangeSignal Urged { get; } = new();
 
-    /// <summary>Decides how enums are written.</summary>
-    public EnumNaming Enums { get; }
+    /// <summary>The <see cref="BuildId"/> of the application.</summary>
+    public uint Build => _build.Value;
 
     /// <summary>Limits the digests before answers.</summary>
     public DigestBudget Budget { get; }
@@ -71,17 +63,11 @@ internal sealed class StateGuards : IDisposable
     /// <summary>Watches the memory of the states.</summary>
     public StateMemory Memory { get; }
 
-    /// <summary>How requests and results are written.</summary>
-    public LossPolicy Losses { get; }
-
     /// <summary>Compares commands with what the other members can read.</summary>
     public ShapeCheck Shapes { get; }
 
     /// <summary>The groups that the jobs visit.</summary>
     public DueGroups Due { get; } = new();
-
-    /// <summary>Admits commands with an ID.</summary>
-    public IdAdmission Ids { get; }
 
     /// <summary>The states that keep their data on disk.</summary>
     public DurableStates OnDisk { get; }
@@ -103,24 +89,13 @@ internal sealed class StateGuards : IDisposable
         var rules = new GuardRules
         {
             Store = _options.Store,
-            Build = _build.Value,
+            Build = Build,
             BootTicks = _environment.ReadBootTime(_environment.Time).UtcTicks,
             StartTicks = _host.Time.GetUtcNow().UtcTicks,
             Proposer = _host.NextRandom() | 1,
             IsRecovered = !_host.IsOpen,
-            ChosenStrict = _options.ChosenStrict,
-            Defaults = _options.ReleaseDefaults,
-            AcceptsChanges = BuildId.TryParse(_options.AcceptChanges) == _build.Value,
-            Losses = Losses,
+            AcceptsChanges = BuildId.IsAccepted(Build, _options),
             FreeBytes = () => _environment.Heap.Read() is var (limit, used) ? limit - used : 0,
-
-            // Release 0.2 cannot read the names of enums, so no store can return to it.
-            EarlierBytesMax = () => (Enums.IsOn, Find(id)?.HasEarlierMember) switch
-            {
-                (true, _) => 0,
-                (false, true) => int.MaxValue / 4,
-                _ => StateKeeper<TState>.CopyBytes,
-            },
         };
         var isDurable = CommandSet<TState>.IsDurable;
         var group = new GuardedGroup(id, rules, FileOf(id), this, _host) { IsDurable = isDurable };
@@ -133,7 +108,6 @@ internal sealed class StateGuards : IDisposable
     /// <summary>Continues when the store has opened its data directory, and before it starts.</summary>
     public void Open()
     {
-        Enums.Open();
         _opened?.Invoke();
         _opened = null;
     }
@@ -169,7 +143,6 @@ internal sealed class StateGuards : IDisposable
             _options.ElectionTimeout, "sync the records", SyncAllAsync) with { NextChange = () => Urged.Next },
         StoreJob.Every(
             _options.ElectionTimeout, "verify the states", VerifyAllAsync) with { NextChange = () => Doubted.Next },
-        StoreJob.Every(_options.ElectionTimeout, "ask for the features", Ids.PrepareAsync),
         new("watch the memory", WatchMemoryAsync)
         {
             Interval = () => Memory.IsRelevant ? _memoryInterval : _options.ElectionTimeout,
@@ -277,10 +250,9 @@ internal sealed class StateGuards : IDisposable
 
     private async Task CompareAllAsync(CancellationToken stopping)
     {
-        await Enums.AskAsync(stopping).ConfigureAwait(false);
         Array.ForEach(Due.List(), Due.MaybeRetire);
         var due = Due.List().Select(group => (Group: group, Round: group.Schedule.BeginRound(group.Trust)))
-            .Where(one => (one.Round != default || one.Group.Trust.Need == ReloadNeed.Due)
+            .Where(one => one.Round != default
                 && one.Group.Trust is { Now.Trust.Serves: true, Facts.IsClosing: false });
         foreach (var some in due.ToArray().Chunk(ParallelGroups))
         {

@@ -1,6 +1,5 @@
 using System.Buffers;
 using System.Text.Json;
-using Sampan.Base;
 using Sampan.Json;
 using Sampan.Machine;
 using Sampan.MultiRaft.Abstractions;
@@ -45,9 +44,6 @@ internal sealed class StateKeeper<TState>(
     /// <summary>The commands since the last exact JSON; null if they are only in the log.</summary>
     public CommandHistory? History { get; private set; } = new([]);
 
-    /// <summary>What release 0.2 needs to load an exact state.</summary>
-    public ReloadHistory Earlier { get; } = new(rules.EarlierBytesMax);
-
     /// <summary>Whether the history is kept for a pending replay, although newer JSON could replace it.</summary>
     public bool KeepsHistory { get; set; }
 
@@ -57,24 +53,17 @@ internal sealed class StateKeeper<TState>(
     /// <summary>Whether other groups must not wait until the state is written.</summary>
     public bool IsLarge => trust.StateBytes > SmallBytes;
 
-    /// <summary>Whether the replicas should reload. An overdue reload accepts a loss, to shorten the log.</summary>
-    public ReloadNeed Need
-    {
-        get
-        {
-            if (Loss is null)
-            {
-                return Earlier.NeedsReload ? ReloadNeed.Due : ReloadNeed.None;
-            }
-
-            var isOverdue = !_isUnsavable && _inexactBytes >= OverdueBytes
-                && !rules.IsStrictAbout(DefaultCase.UnrestorableState);
-            return isOverdue ? ReloadNeed.Overdue : ReloadNeed.None;
-        }
-    }
+    /// <summary>Whether the replicas should continue with what JSON restores, to shorten the log.</summary>
+    public bool NeedsReload => Loss is not null && MayReload && _inexactBytes >= OverdueBytes;
 
     /// <summary>Why a snapshot could not restore the state; null if it probably can.</summary>
     public string? Objection => History is null ? Loss : null;
+
+    private bool MayReload => rules.AcceptsChanges && !_isUnsavable;
+
+    /// <summary>Returns the <see cref="Loss"/>, and how the operator can accept it in order to do something.</summary>
+    public string? ExplainLoss(string purpose) =>
+        _isUnsavable ? Loss : $"{Loss} To {purpose}, {rules.HowToAccept}.";
 
     /// <summary>Continues with a loaded state. It may be inexact if it needed its history.</summary>
     public void Begin(CommandHistory? history, long sizeBytes, bool wasInexact)
@@ -91,16 +80,16 @@ internal sealed class StateKeeper<TState>(
     public void Record(in Command entry, ReadOnlySpan<byte> part)
     {
         History?.Add(entry, part);
-        Earlier.Record(entry, part);
         _inexactBytes += part.Length;
     }
 
     /// <summary>Keeps the history short. Throws if a state has been inexact for too long.</summary>
     public void EndBatch()
     {
-        if (Loss is not null && _inexactBytes > InexactBytesMax)
+        // The reload is behind these commands in the log, so a store that waits for it must apply them.
+        if (Loss is not null && _inexactBytes > InexactBytesMax && !MayReload)
         {
-            throw new InvalidOperationException(Loss);
+            throw new InvalidOperationException(ExplainLoss("let all stores continue without that value"));
         }
 
         if (History is { CommandBytes: > HistoryBytesUsual } history)
@@ -136,20 +125,6 @@ internal sealed class StateKeeper<TState>(
         var digest = scan.Run(json, omitsAbsent);
         trust.ObjectBytes = scan.ObjectBytes;
         return digest;
-    }
-
-    /// <summary>Whether two more replays agree with each other; null if the state is too large to try.</summary>
-    public bool? IsRepeatable()
-    {
-        if (History is not { } history)
-        {
-            return null;
-        }
-
-        var isEqual = false;
-        UserCode.Try(() => isEqual = TryDigest(Replay(history), long.MaxValue) is { } first
-            && TryDigest(Replay(history), long.MaxValue)?.FindDifference(first.Bytes.Span) is null);
-        return isEqual;
     }
 
     /// <summary>Returns the state that a history describes.</summary>
@@ -231,7 +206,7 @@ internal sealed class StateKeeper<TState>(
 
     private JsonImage? TryWrite(TState state, long bytesMax)
     {
-        var image = JsonImage.TryWrite(state, commands.StateFor(rules.Losses), bytesMax);
+        var image = JsonImage.TryWrite(state, commands.StateJson, bytesMax);
         trust.StateBytes = image?.LengthBytes ?? Math.Max(trust.StateBytes, bytesMax + 1);
         return image;
     }
@@ -246,7 +221,6 @@ internal sealed class StateKeeper<TState>(
         {
             _inexactBytes = 0;
             History = !rebases ? History : IsLarge ? null : new(json.Bytes.ToArray()) { Layout = layout };
-            Earlier.Saved(json.Bytes, hasSlots: layout.Length > 0);
         }
         else if (isNew && loss is not null)
         {

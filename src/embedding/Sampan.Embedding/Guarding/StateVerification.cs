@@ -55,17 +55,11 @@ internal sealed class StateVerification(GuardedGroup group, StoreHost host, Time
 
         var seen = group.Trust.Now;
         var check = group.Trust.Facts.Checks.LastOrDefault(one => one.IsOwn);
-        var (answers, earlier, isComplete) =
-            await group.AskAsync(raft, check?.Index ?? 0, stopping).ConfigureAwait(false);
+        var (answers, isComplete) = await group.AskAsync(raft, check?.Index ?? 0, stopping).ConfigureAwait(false);
         var status = raft.Status;
         if (check is { Digest: not null })
         {
             Decide(seen, check, answers, isComplete, LeaderOf(status));
-        }
-        else if (earlier.Contains(LeaderOf(status)))
-        {
-            // A leader of release 0.2 refuses the check entry.
-            group.Trust.Raise(TrustEvent.NoPeerServes, seen: seen);
         }
         else if (!_hadLeader && TimeoutsSince(_begin) > PeerFindings.SilentTimeouts)
         {
@@ -98,7 +92,7 @@ internal sealed class StateVerification(GuardedGroup group, StoreHost host, Time
         }
         else if (findings.AfterComparison is { } happened)
         {
-            var doubts = all.Values.Where(answer => (answer.Build ?? group.Rules.Build) == group.Rules.Build)
+            var doubts = all.Values.Where(answer => answer.Build == group.Rules.Build)
                 .Aggregate(Doubts.None, (sum, answer) => sum | answer.Trust.Causes);
             group.Trust.Raise(happened, doubts, seen: seen);
         }
@@ -118,7 +112,7 @@ internal sealed class StateVerification(GuardedGroup group, StoreHost host, Time
     private async Task RepairAsync(
         IRaftGroup raft, TrustStatus seen, CancellationToken limit, CancellationToken stopping)
     {
-        var (answers, _, isComplete) = await group.AskAsync(raft, index: 0, stopping).ConfigureAwait(false);
+        var (answers, isComplete) = await group.AskAsync(raft, index: 0, stopping).ConfigureAwait(false);
         var status = raft.Status;
         var serving = Array.FindAll(status.Configuration.Members.ToArray(), member =>
             status.Configuration.IsVoter(member.Replica) && answers.TryGetValue(member.Store.Value, out var answer)
@@ -146,7 +140,7 @@ internal sealed class StateVerification(GuardedGroup group, StoreHost host, Time
         }
         else if (leaderServes && status.CommitIndex <= status.AppliedIndex)
         {
-            // The snapshot must be newer than the wrong state. Every release accepts the opening of a session.
+            // The snapshot must be newer than the wrong state. The opening of a session changes no state.
             await group.WakeAsync(limit).ConfigureAwait(false);
             await GuardedGroup.TryProposeAsync(raft, RequestFormat.EncodeOpen(), limit).ConfigureAwait(false);
         }

@@ -33,8 +33,8 @@ internal readonly record struct Trust(TrustState State, Doubts Causes = Doubts.N
     /// </summary>
     /// <param name="happened">The event.</param>
     /// <param name="doubts">The doubts that come with it.</param>
-    /// <param name="accepted">The doubts with which the settings let a replica serve.</param>
-    public Step After(TrustEvent happened, Doubts doubts, Doubts accepted)
+    /// <param name="isAccepted">Whether the operator lets a replica serve that no other replica can verify.</param>
+    public Step After(TrustEvent happened, Doubts doubts, bool isAccepted)
     {
         Invariant.Holds(IsValid);
         var step = happened switch
@@ -48,8 +48,9 @@ internal readonly record struct Trust(TrustState State, Doubts Causes = Doubts.N
             TrustEvent.PeerServes when IsWrong => To(TrustState.AwaitingCopy, Causes),
             TrustEvent.LeaderServes when IsWrong => To(TrustState.AwaitingCopy, Causes, TrustActions.AskForCopy),
             TrustEvent.NoPeerServes or TrustEvent.PeerMissing when IsWrong => Refuse(TrustState.Unrepairable),
-            TrustEvent.NoPeerServes when Compares => DecideAlone(doubts, Doubts.LostRecord, accepted),
-            TrustEvent.PeerMissing when Compares => DecideAlone(doubts, Doubts.LostRecord | Doubts.Crashed, accepted),
+            TrustEvent.NoPeerServes when Compares => DecideAlone(doubts, Doubts.LostRecord, isAccepted),
+            TrustEvent.PeerMissing when Compares =>
+                DecideAlone(doubts, Doubts.LostRecord | Doubts.Crashed, isAccepted),
 
             // Local reads need no majority. The next command from before the start raises the doubt again.
             TrustEvent.NoLeader when this == new Trust(TrustState.Comparing, Doubts.Missed) =>
@@ -87,7 +88,7 @@ internal readonly record struct Trust(TrustState State, Doubts Causes = Doubts.N
         To(refusing, Causes, State == refusing ? TrustActions.None : TrustActions.Report);
 
     // A peer that runs the same build has applied the same commands, so what it has found holds here too.
-    private Step DecideAlone(Doubts ofPeers, Doubts unverifiable, Doubts accepted)
+    private Step DecideAlone(Doubts ofPeers, Doubts unverifiable, bool isAccepted)
     {
         var obstacles = ofPeers & (Doubts.OtherResults | Doubts.Differs);
         if (Has(Doubts.Unrecorded))
@@ -100,6 +101,6 @@ internal readonly record struct Trust(TrustState State, Doubts Causes = Doubts.N
             return Confirm(TrustActions.None);
         }
 
-        return accepted.HasFlag(obstacles) ? Confirm(TrustActions.Warn) : Refuse(TrustState.Unverifiable);
+        return isAccepted ? Confirm(TrustActions.Warn) : Refuse(TrustState.Unverifiable);
     }
 }

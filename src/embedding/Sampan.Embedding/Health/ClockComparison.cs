@@ -170,12 +170,11 @@ internal sealed class ClockComparison(LocalStore host, StoreQuestions questions,
         }
     }
 
-    private DateTimeOffset? Decode(byte[] answer)
+    private static DateTimeOffset? Decode(byte[] answer)
     {
-        // An earlier release does not tell its time, and must not keep this store from a corrected clock.
         if (!BinaryPrimitives.TryReadInt64LittleEndian(answer, out var ticks))
         {
-            return clock.SystemNow;
+            return null;
         }
 
         return ticks > 0 && ticks < DateTimeOffset.MaxValue.Ticks / 2 ? new DateTimeOffset(ticks, TimeSpan.Zero) : null;

@@ -149,7 +149,6 @@ internal sealed class DiskHealth(LocalStore host, StoreQuestions questions, Time
         var faster = answers.Where(one => IsFaster(one.Value, sync)).Select(one => one.Key).ToHashSet();
         _isOutpaced = isSlow && (_isOutpaced || groups.Any(group => HasSuccessor(group, faster)));
 
-        // An earlier release counts as healthy. It never transfers the leadership back.
         var better = answers.Where(one => one.Value.FirstOrDefault() < (byte)state).Select(one => one.Key).ToHashSet();
         var isReplaceable = groups.Any(group => HasSuccessor(group, better));
         var cause = state switch

@@ -30,9 +30,6 @@ internal enum Question : byte
     /// <summary>The receiver reports the time of its system clock.</summary>
     Clock = 20,
 
-    /// <summary>Release 0.2 asks for the hash of an application's state. Later releases have none to send.</summary>
-    State = 30,
-
     /// <summary>The receiver describes its replica of one group.</summary>
     Replica = 31,
 

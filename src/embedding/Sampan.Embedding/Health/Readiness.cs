@@ -87,11 +87,9 @@ internal sealed class Readiness(LocalStore host, StoreQuestions questions)
         return late;
     }
 
-    // An earlier release does not know the question. Its learner is promoted when it has the log.
     private static ServingAnswer Decode(ulong store, byte[]? bytes) => bytes switch
     {
-        null => new(Serving.Waits, $"store {store} does not answer"),
-        [] => ServingAnswer.Yes,
+        null or [] => new(Serving.Waits, $"store {store} does not answer"),
         [var state, .. var text] => new((Serving)state, $"store {store} cannot serve: {Encoding.UTF8.GetString(text)}"),
     };
 

@@ -32,7 +32,7 @@ internal sealed class StoreQuestions(LocalStore host, TimeSpan usualTimeLimit)
 
     /// <summary>
     /// Asks these stores at once; this store may be one of them. Returns the answers that arrived in time. The answer
-    /// of a release that does not know the question is empty.
+    /// of a store that does not know the question is empty.
     /// </summary>
     public Task<Dictionary<ulong, byte[]>> AskAsync(
         IEnumerable<ulong> stores, Question question, byte[] body, CancellationToken cancellation) =>
@@ -76,9 +76,9 @@ internal sealed class StoreQuestions(LocalStore host, TimeSpan usualTimeLimit)
                 ? (await host.Store.AskAsync(new StoreId(store), message, limit).ConfigureAwait(false)).Answer.ToArray()
                 : await AnswerAsync(message).ConfigureAwait(false);
         }
-        catch (RaftException exception)
+        catch (RaftException)
         {
-            return exception.Code == RaftErrorCode.InvalidRequest ? [] : null;
+            return null;
         }
         catch (OperationCanceledException)
         {

@@ -26,8 +26,7 @@ internal sealed class Exclusion(LocalStore host, HostOptions options, IFileSyste
     /// <summary>Writes the file if the store has learned of its exclusion. Returns whether it is written.</summary>
     public async Task<bool> MaybeRecordAsync()
     {
-        var isRemembered = options.RemembersExclusion || host.Store.Impostor is not null;
-        if (_isRecorded || !isRemembered || !host.Store.IsFenced)
+        if (_isRecorded || !host.Store.IsFenced)
         {
             return _isRecorded;
         }

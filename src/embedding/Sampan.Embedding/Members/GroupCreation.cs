@@ -1,4 +1,3 @@
-using Sampan.Base;
 using Sampan.Composition;
 using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
@@ -121,10 +120,9 @@ internal sealed class GroupCreation(StoreHost host, SampanOptions options)
                 $"store {owner} already has group {group}. Add or readmit store {options.Store} to it");
         }
 
-        var waitsForSilentStores = probes && options.ReleaseDefaults.Has(DefaultCase.SilentStoreAtFounding);
         foreach (var (store, hasGroups) in others.Zip(haveGroups).Where(one => !answers.ContainsKey(one.First)))
         {
-            if (hasGroups ?? (voters.Length > 1 ? members.Contains(store) : waitsForSilentStores))
+            if (hasGroups ?? (voters.Length > 1 ? members.Contains(store) : probes))
             {
                 throw new RaftException(
                     RaftErrorCode.Unavailable,
@@ -132,12 +130,6 @@ internal sealed class GroupCreation(StoreHost host, SampanOptions options)
                     $"group {group} is not created yet, because store {store} may have it. " + (hasGroups is null
                         ? "Start that store, or remove it from Stores and from all groups"
                         : $"If store {options.Store} has lost its disk, readmit it to each group"));
-            }
-
-            if (probes && hasGroups is null && voters.Length == 1)
-            {
-                host.Events.OnRemark($"store {store} does not answer whether it has group {group}. With Defaults 0.3, "
-                    + "this store would wait, so that it cannot create a second group after the loss of its disk");
             }
         }
     }

@@ -3,9 +3,7 @@ using Sampan.Health;
 
 namespace Sampan.Members;
 
-/// <summary>
-/// The answer to <see cref="Question.Replica"/>. Release 0.2 omits the last three fields, and release 0.3 the last one.
-/// </summary>
+/// <summary>The answer to <see cref="Question.Replica"/>.</summary>
 internal sealed record ReplicaAnswer(
     bool IsRunning,
     ulong CommitIndex,
@@ -13,9 +11,9 @@ internal sealed record ReplicaAnswer(
     IReadOnlyList<ulong> Stores,
     IReadOnlyList<ulong> Voters,
     ulong HighestCommitted,
-    bool? IsDeclared)
+    bool IsDeclared)
 {
-    /// <summary>Decodes an answer; null if it is that of a release without the question.</summary>
+    /// <summary>Decodes an answer; null if it is damaged.</summary>
     public static ReplicaAnswer? TryDecode(byte[] bytes)
     {
         var reader = new ByteReader(bytes);
@@ -24,9 +22,9 @@ internal sealed record ReplicaAnswer(
             reader.UInt64(),
             reader.UInt64(),
             ReadStores(ref reader),
-            reader.HasMore ? ReadStores(ref reader) : [],
-            reader.HasMore ? reader.UInt64() : 0,
-            reader.HasMore ? reader.Flag() : null);
+            ReadStores(ref reader),
+            reader.UInt64(),
+            reader.Flag());
         return reader.IsDamaged ? null : answer;
     }
 
@@ -36,7 +34,7 @@ internal sealed record ReplicaAnswer(
         IsRunning ? (byte)1 : (byte)0, .. StoreQuestions.Encode(CommitIndex, AppliedIndex),
         (byte)Stores.Count, .. StoreQuestions.Encode([.. Stores]),
         (byte)Voters.Count, .. StoreQuestions.Encode([.. Voters, HighestCommitted]),
-        IsDeclared == true ? (byte)1 : (byte)0,
+        IsDeclared ? (byte)1 : (byte)0,
     ];
 
     private static ulong[] ReadStores(ref ByteReader reader)

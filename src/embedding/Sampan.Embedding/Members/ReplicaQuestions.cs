@@ -55,7 +55,7 @@ internal sealed class ReplicaQuestions(LocalStore host, StoreQuestions questions
     {
         var stores = StoresOf(status);
         var replicas = await ReadAsync(stores, status.Group, cancellation).ConfigureAwait(false);
-        var committed = replicas.Values.Select(one => one?.CommitIndex ?? 0).Append(status.CommitIndex).Max();
+        var committed = replicas.Values.Select(one => one.CommitIndex).Append(status.CommitIndex).Max();
         var members = stores.Select(store => new StoreId(store)).Select(store => new MemberStatus(
             store,
             replicas.TryGetValue(store.Value, out var replica) ? TimeSpan.Zero : SilenceOf(store),
@@ -73,10 +73,7 @@ internal sealed class ReplicaQuestions(LocalStore host, StoreQuestions questions
         ulong[] stores, GroupId group, CancellationToken cancellation)
     {
         var replicas = await ReadAsync(stores, group, cancellation).ConfigureAwait(false);
-
-        // Release 0.1 cannot tell. It must not block an upgrade, but it never allowed a new group after a recovery.
-        return replicas.Where(one => one.Value is not null || host.Store.RecoveryGeneration == 0)
-            .ToDictionary(one => one.Key, one => one.Value is { Stores.Count: > 0 } found ? found.Voters : null);
+        return replicas.ToDictionary(one => one.Key, one => one.Value.Stores.Count > 0 ? one.Value.Voters : null);
     }
 
     /// <summary>Whether another store runs a version of the application that does not declare a group.</summary>
@@ -85,10 +82,7 @@ internal sealed class ReplicaQuestions(LocalStore host, StoreQuestions questions
         var answers = await questions
             .AskAsync(host.Peers, Question.Replica, StoreQuestions.Encode(group.Value), timeLimit, cancellation)
             .ConfigureAwait(false);
-
-        // An earlier release only tells that it has no replica.
-        return answers.Values.Select(ReplicaAnswer.TryDecode)
-            .Any(answer => answer is null or { IsDeclared: false } or { IsDeclared: null, Stores.Count: 0 });
+        return answers.Values.Select(ReplicaAnswer.TryDecode).Any(answer => answer is { IsDeclared: false });
     }
 
     /// <summary>Deletes all replicas of a group. It begins only when all members have answered.</summary>
@@ -134,7 +128,7 @@ internal sealed class ReplicaQuestions(LocalStore host, StoreQuestions questions
         {
             var others = host.Peers;
             var replicas = await ReadAsync(others, own.Group, stopping).ConfigureAwait(false);
-            if (replicas.Values.Any(one => one?.HighestCommitted >= own.Replica.Value && !one.Stores.Contains(_self))
+            if (replicas.Values.Any(one => one.HighestCommitted >= own.Replica.Value && !one.Stores.Contains(_self))
                 && host.StatusOf(own.Group)?.Replica == own.Replica)
             {
                 await host.Store.Groups.AbandonAsync(own.Group, stopping).ConfigureAwait(false);
@@ -210,12 +204,11 @@ internal sealed class ReplicaQuestions(LocalStore host, StoreQuestions questions
     {
         ulong[] all = [.. host.Peers.Union([_self])];
         var replicas = await ReadAsync(all, group, cancellation).ConfigureAwait(false);
-        ulong[] stores = [.. replicas.Values.SelectMany(replica => replica?.Stores ?? []).Distinct()];
-        var silent = Array.Find(stores.Length > 0 ? stores : all, store => replicas.GetValueOrDefault(store) is null);
-        return silent == 0 ? stores : throw Retry($"group {group} is not deleted, because store {silent} "
-            + (replicas.ContainsKey(silent)
-                ? "runs an earlier release: upgrade it"
-                : "does not answer: start it, or remove it from the group"));
+        ulong[] stores = [.. replicas.Values.SelectMany(replica => replica.Stores).Distinct()];
+        var silent = Array.Find(stores.Length > 0 ? stores : all, store => !replicas.ContainsKey(store));
+        return silent == 0 ? stores : throw Retry(
+            $"group {group} is not deleted, because store {silent} does not answer: start it, or remove it from the "
+            + "group");
     }
 
     private async ValueTask<bool> DeleteOnAsync((GroupId Group, ulong[] Stores) on, CancellationToken cancellation)
@@ -226,12 +219,20 @@ internal sealed class ReplicaQuestions(LocalStore host, StoreQuestions questions
         return open == 0 ? true : throw Retry($"store {open} has not confirmed the deletion");
     }
 
-    // The value is null for a store of an earlier release.
-    private async Task<Dictionary<ulong, ReplicaAnswer?>> ReadAsync(
+    private async Task<Dictionary<ulong, ReplicaAnswer>> ReadAsync(
         ulong[] stores, GroupId group, CancellationToken cancellation)
     {
         var answers = await AskAsync(stores, Question.Replica, group, cancellation).ConfigureAwait(false);
-        return answers.ToDictionary(one => one.Key, one => ReplicaAnswer.TryDecode(one.Value));
+        var replicas = new Dictionary<ulong, ReplicaAnswer>();
+        foreach (var (store, bytes) in answers)
+        {
+            if (ReplicaAnswer.TryDecode(bytes) is { } replica)
+            {
+                replicas[store] = replica;
+            }
+        }
+
+        return replicas;
     }
 
     private Task<Dictionary<ulong, byte[]>> AskAsync(

@@ -15,9 +15,9 @@ internal static class SettingsReader
         nameof(SampanOptions.Cluster), nameof(SampanOptions.Store), nameof(SampanOptions.Stores),
         nameof(SampanOptions.Founders), nameof(SampanOptions.DataPath), nameof(SampanOptions.ElectionTimeout),
         nameof(SampanOptions.GroupsMax), nameof(SampanOptions.RequestTimeout), nameof(SampanOptions.LeaseReads),
-        nameof(SampanOptions.Certificates), nameof(SampanOptions.Strict), nameof(SampanOptions.Priorities),
+        nameof(SampanOptions.Certificates), nameof(SampanOptions.Priorities),
         nameof(SampanOptions.SpreadLeaders), nameof(SampanOptions.SnapshotBytesPerSecond),
-        nameof(SampanOptions.Defaults), nameof(SampanOptions.AcceptChanges), nameof(SampanOptions.SnapshotInterval),
+        nameof(SampanOptions.AcceptChanges), nameof(SampanOptions.SnapshotInterval),
         nameof(SampanOptions.SnapshotLogBytes),
     ];
 
@@ -52,9 +52,6 @@ internal static class SettingsReader
 
         switch (name)
         {
-            case nameof(SampanOptions.Defaults):
-                options.Defaults = TextOf(setting);
-                break;
             case nameof(SampanOptions.AcceptChanges):
                 options.AcceptChanges = setting.Value;
                 break;
@@ -88,9 +85,6 @@ internal static class SettingsReader
                 break;
             case nameof(SampanOptions.LeaseReads):
                 options.LeaseReads = FlagOf(setting);
-                break;
-            case nameof(SampanOptions.Strict):
-                options.Strict = FlagOf(setting);
                 break;
             case nameof(SampanOptions.Priorities):
                 options.Priorities = string.IsNullOrEmpty(setting.Value)

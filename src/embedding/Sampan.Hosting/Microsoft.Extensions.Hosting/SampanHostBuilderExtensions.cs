@@ -1,15 +1,19 @@
+using Microsoft.Extensions.DependencyInjection;
 using Sampan;
 
 namespace Microsoft.Extensions.Hosting;
 
-/// <summary>Makes <c>AddSampan</c> available where the builder of the host is.</summary>
-/// <remarks>
-/// These methods are generic, so that the compiler prefers one of the two where
-/// <see cref="SampanHostExtensions"/> is imported too.
-/// </remarks>
+/// <summary>Adds a store to a program with a host, such as a web service.</summary>
 public static class SampanHostBuilderExtensions
 {
-    /// <inheritdoc cref="SampanHostExtensions.AddSampan(IHostApplicationBuilder, Action{SampanOptions})"/>
-    public static SampanGroups AddSampan<TBuilder>(this TBuilder builder, Action<SampanOptions>? configure = null)
-        where TBuilder : IHostApplicationBuilder => SampanHostExtensions.AddSampan(builder, configure);
+    /// <summary>
+    /// Adds a store that starts before the program's services and stops after them. Its settings are the section
+    /// <c>Sampan</c> of the configuration (<see cref="SampanOptions"/>). Declare the groups on the returned object;
+    /// each <see cref="Group{TState}"/> is then available by dependency injection.
+    /// </summary>
+    /// <param name="builder">The builder of the host.</param>
+    /// <param name="configure">Changes the settings after they were read from the configuration.</param>
+    public static SampanGroups AddSampan(
+        this IHostApplicationBuilder builder, Action<SampanOptions>? configure = null) =>
+        builder.Services.AddSampan(builder.Configuration.GetSection("Sampan"), configure);
 }

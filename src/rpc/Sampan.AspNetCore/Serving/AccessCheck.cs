@@ -5,13 +5,12 @@ using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
-using Sampan.Base;
 
 namespace Sampan.Serving;
 
 /// <summary>
-/// Warns once if the application has not decided who may call the services of its store. A strict store also refuses
-/// the calls. It cannot refuse to start, because routing builds the endpoints at the first request.
+/// Refuses all calls, and warns once, if the application has not decided who may call the services of its store. It
+/// cannot refuse to start, because routing builds the endpoints at the first request.
 /// </summary>
 internal sealed class AccessCheck(IServiceProvider services)
 {
@@ -32,14 +31,11 @@ internal sealed class AccessCheck(IServiceProvider services)
             return;
         }
 
-        var isStrict = services.GetRequiredService<SampanStore>().Options.IsStrictAbout(DefaultCase.UndecidedAccess);
-        endpoint.RequestDelegate = isStrict ? RefuseAsync : endpoint.RequestDelegate;
+        endpoint.RequestDelegate = RefuseAsync;
         if (!_hasWarned)
         {
             _hasWarned = true;
-            Log.OpenToAll(
-                services.GetRequiredService<ILoggerFactory>().CreateLogger("Sampan"),
-                isStrict ? "are refused" : "can read and change the data and members of this store");
+            Log.UndecidedAccess(services.GetRequiredService<ILoggerFactory>().CreateLogger("Sampan"));
         }
     }
 

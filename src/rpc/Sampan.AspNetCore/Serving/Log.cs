@@ -8,7 +8,7 @@ internal static partial class Log
     [LoggerMessage(
         25000,
         LogLevel.Warning,
-        "MapSampan has no authorization policy, so all callers {Access}: "
+        "MapSampan has no authorization policy, so all callers are refused: "
         + "add RequireAuthorization, or AllowAnonymous if the network protects the port")]
-    public static partial void OpenToAll(ILogger logger, string access);
+    public static partial void UndecidedAccess(ILogger logger);
 }

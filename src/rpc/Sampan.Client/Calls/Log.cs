@@ -5,9 +5,6 @@ namespace Sampan.Calls;
 /// <summary>The log events of the client.</summary>
 internal static partial class Log
 {
-    [LoggerMessage(27001, LogLevel.Warning, "{Loss}")]
-    public static partial void ValueLost(ILogger logger, string loss);
-
     [LoggerMessage(27002, LogLevel.Warning, "{Warning}")]
     public static partial void UnsafeCall(ILogger logger, string warning);
 }

@@ -31,7 +31,6 @@ internal static class StoreSettings
             AdvertisedAddress = AddressOf(options),
             Peers = PeersOf(options, static _ => true),
         },
-        RemembersExclusion = true,
         DataPath = Path.TrimEndingDirectorySeparator(Path.GetFullPath(options.DataPath)),
         SegmentBytes = options.SegmentBytes,
     };

@@ -35,7 +35,7 @@ public sealed class DurableStateTests : IDisposable
         _faults.BeforeCommand = _ => commands++;
         for (var run = 1; run <= 2; run++)
         {
-            var builder = Host.CreateEmptyApplicationBuilder(new());
+            var builder = Host.CreateEmptyApplicationBuilder(new() { EnvironmentName = Environments.Development });
             builder.Services.AddSingleton(_faults);
             builder.AddSampan(options => options.DataPath = _folder).AddGroup<Stock>(1).Command<Stock.Add>("add");
             using var host = builder.Build();
