@@ -87,8 +87,7 @@ public sealed class ConfigCommandTests(SharedClusters clusters) : IDisposable
     {
         _endpoint = (await clusters.GetAsync(ServerKind.Sampan)).Addresses[0].Authority;
         await RunAsync("set", name, "Payouts=on", "Bank=first");
-        Assert.DoesNotContain("$release", await RunAsync("get", name, "-w", "json"), StringComparison.Ordinal);
-        var export = await RunAsync("get", name, "-w", "json", "--defaults", "0.4");
+        var export = await RunAsync("get", name, "-w", "json");
         Assert.Contains($"\"$release\": \"{name}/1/46bfd4a0/", export, StringComparison.Ordinal);
         var path = Path.Combine(_folder, "export.json");
         await File.WriteAllTextAsync(path, export.Replace("first", "second", StringComparison.Ordinal));
@@ -108,9 +107,9 @@ public sealed class ConfigCommandTests(SharedClusters clusters) : IDisposable
             await RunAsync(["import", target[0], path, .. target[1..]]);
         }
 
+        var values = WithoutOrigin(await RunAsync("get", name, "-w", "json"));
         Assert.Equal(
-            """{"Bank":"second","Payouts":"on"}""",
-            string.Concat((await RunAsync("get", name, "-w", "json")).Where(one => !char.IsWhiteSpace(one))));
+            """{"Bank":"second","Payouts":"on"}""", string.Concat(values.Where(one => !char.IsWhiteSpace(one))));
     }
 
     [Fact]
@@ -122,11 +121,10 @@ public sealed class ConfigCommandTests(SharedClusters clusters) : IDisposable
         await RunAsync("import", "nested", path);
         await RunAsync("set", "nested", "Pay:Retries=4");
 
-        var export = await RunAsync("get", "nested", "-w", "json", "--defaults", "0.4");
+        var export = await RunAsync("get", "nested", "-w", "json");
 
         var compact = string.Concat(export.Where(one => !char.IsWhiteSpace(one)));
         Assert.StartsWith("""{"Pay":{"Retries":4,"Hosts":["a"]},"$release":""", compact, StringComparison.Ordinal);
-        Assert.Contains("\"Pay:Retries\"", await RunAsync("get", "nested", "-w", "json"), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -135,8 +133,8 @@ public sealed class ConfigCommandTests(SharedClusters clusters) : IDisposable
         _endpoint = (await clusters.GetAsync(ServerKind.Sampan)).Addresses[0].Authority;
         await RunAsync("set", "twice", "Bank=first");
         var (own, other) = (Path.Combine(_folder, "own.json"), Path.Combine(_folder, "other.json"));
-        var export = await RunAsync("get", "twice", "-w", "json", "--defaults", "0.4");
-        await File.WriteAllTextAsync(other, await RunAsync("get", "twice", "-w", "json", "--defaults", "0.4"));
+        var export = await RunAsync("get", "twice", "-w", "json");
+        await File.WriteAllTextAsync(other, await RunAsync("get", "twice", "-w", "json"));
         foreach (var bank in new[] { "second", "third" })
         {
             await File.WriteAllTextAsync(own, export.Replace("first", bank, StringComparison.Ordinal));
@@ -186,7 +184,7 @@ public sealed class ConfigCommandTests(SharedClusters clusters) : IDisposable
             }
 
             """,
-            exported);
+            WithoutOrigin(exported));
         Assert.Equal("{\n  \"Empty\": \"\"\n}\n", await RunAsync("get", "edited", "empty", "-w", "json"));
 
         var path = Path.Combine(_folder, "edited.json");
@@ -283,6 +281,9 @@ public sealed class ConfigCommandTests(SharedClusters clusters) : IDisposable
         Assert.Equal((1, string.Empty), (run.Code, run.Output));
         Assert.StartsWith($"sampan: {sentence}", run.Error, StringComparison.Ordinal);
     }
+
+    private static string WithoutOrigin(string export) =>
+        string.Join('\n', export.Split('\n').Where(line => !line.Contains("$release", StringComparison.Ordinal)));
 
     private async Task<string> RunAsync(params string[] arguments)
     {

@@ -21,7 +21,7 @@ internal static class BalancerCost
         await cluster.StartAsync(cancellation);
         using var service = new CalledService("healthy");
         await service.StartAsync(cancellation);
-        HttpClient[] clients = [service.CreateCaller(CalledService.Plain), service.CreateCaller("0.4")];
+        HttpClient[] clients = [service.CreateCaller(CalledService.Plain), service.CreateCaller(CalledService.Kit)];
         var pairs = new List<Round[]>();
         for (var number = -WarmUpPairs; number < Pairs; number++)
         {

@@ -13,7 +13,7 @@ internal static class BalancerFaults
     private const string Dead = "dead", Frozen = "frozen", Slow = "slow", Failing = "status 500";
     private const string FailingFast = "status 500 at once, while the others need 1.5 s";
 
-    private static readonly string[] _callers = ["0.4", "0.3", CalledService.Plain, CalledService.Aspire];
+    private static readonly string[] _callers = [CalledService.Kit, CalledService.Plain, CalledService.Aspire];
     private static readonly TimeSpan _timeLimit = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan _settling = TimeSpan.FromSeconds(5);
 
@@ -21,14 +21,13 @@ internal static class BalancerFaults
     private static readonly TimeSpan _measured = TimeSpan.FromSeconds(20);
     private static readonly BootTimeProvider _time = new();
 
-    /// <summary>Prints a table of all callers, and returns the figures of the newest defaults.</summary>
+    /// <summary>Prints a table of all callers, and returns the figures of Sampan.</summary>
     public static async Task<IReadOnlyList<Figure>> MeasureAsync(CancellationToken cancellation)
     {
         using var cluster = new ServerCluster(Programs.Sampan, members: 1);
         await cluster.StartAsync(cancellation);
         await Console.Out.WriteLineAsync(
-            "| Sick instances | Defaults 0.4, % | Defaults 0.3, % | Plain .NET, % | Aspire, % |\n"
-            + "|---|--:|--:|--:|--:|");
+            "| Sick instances | Sampan, % | Plain .NET, % | Aspire, % |\n|---|--:|--:|--:|");
         var figures = new List<Figure>();
         foreach (var fault in new[] { Dead, Frozen, Slow, Failing, FailingFast })
         {

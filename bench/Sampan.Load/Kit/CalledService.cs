@@ -13,6 +13,9 @@ namespace Sampan.Load.Kit;
 /// <summary>A service with three instances, each a process that can be made sick, and its callers.</summary>
 internal sealed class CalledService(string name) : IDisposable
 {
+    /// <summary>The caller with <c>AddSampanServices</c>.</summary>
+    public const string Kit = "Sampan";
+
     /// <summary>The caller with .NET's discovery, which has the addresses in its configuration.</summary>
     public const string Plain = "plain";
 
@@ -51,7 +54,7 @@ internal sealed class CalledService(string name) : IDisposable
         }
     }
 
-    /// <summary>Creates a caller: <see cref="Plain"/>, <see cref="Aspire"/>, or Sampan with these defaults.</summary>
+    /// <summary>Creates a caller: <see cref="Kit"/>, <see cref="Plain"/> or <see cref="Aspire"/>.</summary>
     public HttpClient CreateCaller(string kind)
     {
         var builder = Host.CreateEmptyApplicationBuilder(new HostApplicationBuilderSettings());
@@ -72,7 +75,7 @@ internal sealed class CalledService(string name) : IDisposable
         }
         else
         {
-            AddSampan(builder, "caller", kind);
+            AddSampan(builder, "caller");
         }
 
         _callers.Add(builder.Build());
@@ -86,10 +89,9 @@ internal sealed class CalledService(string name) : IDisposable
         _callers.ForEach(caller => caller.Dispose());
     }
 
-    private static void AddSampan(IHostApplicationBuilder builder, string service, string defaults)
+    private static void AddSampan(IHostApplicationBuilder builder, string service)
     {
         builder.Configuration["SampanServices:Endpoints"] = ServerCluster.EndpointOf(0);
-        builder.Configuration["SampanServices:Defaults"] = defaults;
         builder.Configuration["SampanServices:LastGoodFile"] = string.Empty;
         builder.Configuration["SampanServices:StartTimeout"] = "60s";
         builder.AddSampanServices(service);
@@ -100,7 +102,7 @@ internal sealed class CalledService(string name) : IDisposable
         var builder = WebApplication.CreateSlimBuilder();
         builder.WebHost.UseUrls($"http://127.0.0.1:{port}");
         builder.Logging.ClearProviders();
-        AddSampan(builder, service, "0.4");
+        AddSampan(builder, service);
         await using var application = builder.Build();
         int[] answer = [StatusCodes.Status200OK, 0];
         application.MapPost("/", async () =>

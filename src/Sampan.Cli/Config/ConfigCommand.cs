@@ -1,5 +1,4 @@
 using System.CommandLine;
-using Sampan.Base;
 using Sampan.Cli.Commands;
 using Sampan.Cli.Connections;
 using Sampan.Documents;
@@ -107,7 +106,6 @@ internal static class ConfigCommand
         };
         format.AcceptOnlyFromAmong(Table, Json);
         var key = PrivateKey("Decrypts the secrets with this private key of a reader.");
-        var defaults = new DefaultsOption("writes JSON to a pipe as it does to a file", ReleaseDefaults.Release04);
         var command = new ExplainedCommand(
             "get",
             "Shows the values of a document.",
@@ -117,7 +115,7 @@ internal static class ConfigCommand
               sampan config import orders orders.json
             """)
         {
-            document, name, release, format, key, defaults,
+            document, name, release, format, key,
         };
         command.Aliases.Add("show");
         command.SetAction((parsed, cancellation) => connection.RunAsync(
@@ -128,7 +126,6 @@ internal static class ConfigCommand
                 parsed.GetValue(name),
                 parsed.GetValue(release),
                 string.Equals(parsed.GetValue(format), Json, StringComparison.Ordinal),
-                isExport: defaults.Has(DefaultCase.ReleaseInExport, parsed) || ExportOrigin.IsFile(found.Output),
                 parsed.GetValue(key)),
             cancellation));
         return command;

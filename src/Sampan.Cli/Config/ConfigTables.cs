@@ -11,7 +11,7 @@ internal static class ConfigTables
 {
     /// <summary>Shows all values of a release, or prints one of them.</summary>
     public static async Task ShowValuesAsync(
-        ConfigDocument document, string? name, int? number, bool isJson, bool isExport, string? keyPath)
+        ConfigDocument document, string? name, int? number, bool isJson, string? keyPath)
     {
         using var key = await document.LoadKeyAsync(keyPath);
         var (state, _) = await document.Reader.ReadStateAsync(document.Cancellation);
@@ -34,8 +34,8 @@ internal static class ConfigTables
 
         if (isJson)
         {
-            var shape = isExport && name is null ? release.Shape : null;
-            if (isExport && name is null)
+            var shape = name is null ? release.Shape : null;
+            if (name is null)
             {
                 // An earlier release is exported to return to it, so only changes after the main one count.
                 var main = await document.Reader.ReadReleaseAsync(state.Release, document.Cancellation);

@@ -1,7 +1,6 @@
 using System.Globalization;
 using System.Security.Cryptography;
 using System.Text;
-using Microsoft.Win32.SafeHandles;
 using Sampan.Documents;
 
 namespace Sampan.Cli.Config;
@@ -13,19 +12,6 @@ internal static class ExportOrigin
     public const string Member = "$release";
 
     private const int NamesMax = 10, HashBytes = 4;
-
-    /// <summary>Whether the output is redirected to a file. On Windows, that is unknown.</summary>
-    public static bool IsFile(TextWriter output)
-    {
-        if (output != Console.Out || OperatingSystem.IsWindows())
-        {
-            return false;
-        }
-
-        using var handle = new SafeFileHandle(preexistingHandle: 1, ownsHandle: false);
-        using var stream = new FileStream(handle, FileAccess.Write, bufferSize: 0);
-        return stream.CanSeek;
-    }
 
     /// <summary>Returns the origin of a new export. Its ID tells it from a colleague's export of the release.</summary>
     public static string Of(string document, int number, Release release)

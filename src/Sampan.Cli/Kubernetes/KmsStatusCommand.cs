@@ -1,5 +1,4 @@
 using System.CommandLine;
-using Sampan.Base;
 using Sampan.Cli.Commands;
 using Sampan.Cli.Connections;
 using Sampan.Cli.Output;
@@ -22,14 +21,12 @@ internal static class KmsStatusCommand
             HelpName = "/prefix/",
             DefaultValueFactory = _ => "/registry/secrets/",
         };
-        var strict = new Option<bool>("--strict") { Description = "Also fails if no API server uses the prefix." };
-        var defaults = new DefaultsOption("turns on --strict");
         var command = new ExplainedCommand(
             "status",
             "Counts the secrets that each key protects.",
             "The exit code is 1 until all secrets use the current key.")
         {
-            prefix, strict, defaults,
+            prefix,
         };
         command.SetAction((parsed, cancellation) => connection.RunAsync(parsed, async cluster =>
         {
@@ -43,7 +40,7 @@ internal static class KmsStatusCommand
             if (code == 0 && counts.Total == 0
                 && !await IsOfApiServerAsync(cluster.Connection, below, cancellation))
             {
-                code = defaults.ValueOf(strict, DefaultCase.UnusedKmsPrefix, parsed) ? Running.Failed : code;
+                code = Running.Failed;
                 advice += " No API server uses this prefix; it must be the --etcd-prefix, followed by /secrets/.";
             }
 

@@ -1,5 +1,4 @@
 using System.CommandLine;
-using Sampan.Base;
 using Sampan.Cli.Commands;
 using Sampan.Cli.Connections;
 using Sampan.Documents;
@@ -65,17 +64,12 @@ internal sealed class ShardsCommand
         HelpName = "settings",
     };
 
-    private readonly Option<bool> _reserve = new("--reserve-name")
-    {
-        Description = "Reserves the database name on the old server, so that no tool creates the database again.",
-    };
-
     private readonly Option<bool> _strict = new("--strict")
     {
-        Description = "Refuses a move that can expose a password, or break the custom types of PgBouncer's clients.",
+        Description = "Refuses a move that can expose a password, or break the custom types of PgBouncer's clients. "
+            + "With --strict=false, it only warns.",
+        DefaultValueFactory = _ => true,
     };
-
-    private readonly DefaultsOption _defaults = new("turns on --reserve-name and --strict");
 
     /// <summary>Creates the command.</summary>
     public static Command Create()
@@ -220,7 +214,7 @@ internal sealed class ShardsCommand
               sampan shards move shop 3 --to b --online
             """)
         {
-            _map, _shard, to, _online, _subscription, _reserve, _strict, _defaults,
+            _map, _shard, to, _online, _subscription, _strict,
         };
         return With(command, async (parsed, run) =>
         {
@@ -254,7 +248,7 @@ internal sealed class ShardsCommand
               sampan shards drain crm a --online
             """)
         {
-            _map, server, to, _online, _subscription, _reserve, _strict, _defaults, undo,
+            _map, server, to, _online, _subscription, _strict, undo,
         };
         return With(command, async (parsed, run) =>
         {
@@ -262,10 +256,11 @@ internal sealed class ShardsCommand
             var map = await run.Document.ReadAsync(run.Cancellation);
             var drain = new ServerDrain(run, ShardsRun.ServerOf(map, "SERVER", parsed.GetRequiredValue(server)));
             var target = parsed.GetValue(to) is { } name ? ShardsRun.ServerOf(map, "--to", name) : null;
-            if (parsed.GetValue(undo)
-                && (target is not null || Array.Exists([_online, _reserve, _strict], parsed.GetValue)))
+            var hasMoveOption = target is not null || parsed.GetValue(_online)
+                || parsed.GetResult(_strict) is { Implicit: false };
+            if (parsed.GetValue(undo) && hasMoveOption)
             {
-                throw new ShardsException("--undo moves no shards; omit --to, --online, --strict and --reserve-name.");
+                throw new ShardsException("--undo moves no shards; omit --to, --online and --strict.");
             }
 
             await (parsed.GetValue(undo) ? drain.UndoAsync() : drain.RunAsync(target, parsed.GetValue(_online)));
@@ -318,29 +313,19 @@ internal sealed class ShardsCommand
     private ExplainedCommand Remove() => ForTenant(
         new("remove", "Removes a tenant, and renames its database.", "`sampan shards clean` deletes the data later."),
         "is removed",
-        TenantChanges.RemoveAsync,
-        new DefaultsOption("refuses a tenant with unsent messages"));
+        TenantChanges.RemoveAsync);
 
     private ExplainedCommand ForTenant(
-        ExplainedCommand command,
-        string outcome,
-        Func<ShardsRun, string, Task<int>> change,
-        DefaultsOption? defaults = null)
+        ExplainedCommand command, string outcome, Func<ShardsRun, string, Task<int>> change)
     {
         var name = new Argument<string>("TENANT") { Description = "The name of the tenant." };
         command.Add(_map);
         command.Add(name);
-        if (defaults is not null)
-        {
-            command.Add(defaults);
-        }
-
         return With(command, async (parsed, run) =>
         {
             var map = await run.Document.ReadAsync(run.Cancellation);
             var tenant = ShardsRun.ShardOf(map, parsed.GetRequiredValue(name));
-            var refusesUnsent = defaults?.Has(DefaultCase.TenantWithUnsentMessages, parsed) == true;
-            var release = await change(run with { RefusesUnsentMessages = refusesUnsent }, tenant);
+            var release = await change(run, tenant);
             var warning = await TenantChanges.ConfirmAsync(run, release);
             await run.SayAsync($"Tenant {tenant} of {map.Name} {outcome}. {warning}".TrimEnd());
         });
@@ -492,12 +477,7 @@ internal sealed class ShardsCommand
             throw new ShardsException("--subscription needs --online; other moves have no subscription.");
         }
 
-        return run with
-        {
-            Subscription = parsed.GetValue(_subscription),
-            ReservesName = _defaults.ValueOf(_reserve, DefaultCase.ReservedDatabaseName, parsed),
-            RefusesRiskyMove = _defaults.ValueOf(_strict, DefaultCase.RiskyShardMove, parsed),
-        };
+        return run with { Subscription = parsed.GetValue(_subscription), AllowsRiskyMove = !parsed.GetValue(_strict) };
     }
 
     private ShardsRun RunOf(ParseResult parsed, ClusterAccess cluster, string name, CancellationToken cancellation)

@@ -2,7 +2,6 @@ using System.Diagnostics.CodeAnalysis;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
-using Sampan.Base;
 using Sampan.Documents;
 using Sampan.Following;
 using Sampan.Sections;
@@ -13,8 +12,6 @@ namespace Sampan;
 public sealed record SampanConfigurationOptions
 {
     private static readonly TimeSpan _startTimeoutMax = TimeSpan.FromMinutes(5);
-
-    private bool? _failsOnTlsError;
 
     /// <summary>The connection to the cluster: endpoints, user, certificates.</summary>
     public EtcdClientOptions Cluster { get; set; } = new();
@@ -48,17 +45,6 @@ public sealed record SampanConfigurationOptions
     /// seconds.
     /// </summary>
     public TimeSpan StartTimeout { get; set; } = TimeSpan.FromSeconds(5);
-
-    /// <summary>
-    /// Whether the start fails instead of using the last-good file if no member answers and a TLS handshake has failed.
-    /// This stops a deployment with a wrong certificate, but also any start while the members' own certificates are
-    /// expired. The default is true with the <see cref="EtcdClientOptions.Defaults"/> 0.3.
-    /// </summary>
-    public bool FailsOnTlsError
-    {
-        get => _failsOnTlsError ?? Cluster.ReleaseDefaults.Has(DefaultCase.TlsErrorAtStart);
-        set => _failsOnTlsError = value;
-    }
 
     /// <summary>
     /// The file with the values of the last run. By default it is in the state directory of the systemd unit, or in the

@@ -1,5 +1,4 @@
 using System.Net.Security;
-using Sampan.Base;
 using Sampan.Connections;
 
 namespace Sampan;
@@ -10,13 +9,6 @@ public sealed record EtcdClientOptions
     private static readonly TimeSpan _sessionTtlMin = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan _sessionTtlMax = TimeSpan.FromSeconds(300);
     private static readonly TimeSpan _requestTimeoutMax = TimeSpan.FromMinutes(15);
-
-    /// <summary>
-    /// The release whose defaults apply: <c>0.2</c>, <c>0.3</c> or <c>0.4</c>. From <c>0.3</c> on, likely mistakes are
-    /// refused instead of logged. An option that you set yourself keeps its value. Without this setting, the defaults
-    /// of 0.2 apply.
-    /// </summary>
-    public string? Defaults { get; set; }
 
     /// <summary>
     /// Client addresses of the cluster's members, such as <c>http://10.0.0.1:2379</c>; <c>host:port</c> suffices. An
@@ -70,9 +62,6 @@ public sealed record EtcdClientOptions
     /// </summary>
     public TimeSpan RequestTimeout { get; set; } = TimeSpan.FromSeconds(10);
 
-    /// <summary>The defaults that <see cref="Defaults"/> selects.</summary>
-    internal ReleaseDefaults ReleaseDefaults => ReleaseDefaults.Of(Defaults);
-
     /// <summary>Whether a file for TLS is given. Then endpoints without a scheme use https.</summary>
     internal bool HasTlsFile => CertificateFile is not null || KeyFile is not null || TrustedCaFile is not null;
 
@@ -81,7 +70,6 @@ public sealed record EtcdClientOptions
     /// </summary>
     public void Validate()
     {
-        ReleaseDefaults.Check(Defaults);
         var addresses = EndpointAddress.AllOf(this);
         if (HasTlsFile && !addresses.Any(address => address.Scheme is "https"))
         {

@@ -52,8 +52,9 @@ internal sealed class MoveRisks(ShardsRun run)
         }
     }
 
-    private Task ReportAsync(string risk) =>
-        run.RefusesRiskyMove ? throw new ShardsException(risk) : run.WarnAsync(risk);
+    private Task ReportAsync(string risk) => run.AllowsRiskyMove
+        ? run.WarnAsync(risk)
+        : throw new ShardsException($"{risk} To move anyway, use --strict=false.");
 
     private async Task<string[]> ReadResumedAsync()
     {

@@ -63,15 +63,12 @@ internal sealed class ShardMove(ShardsRun run, ShardMap map, string shard, strin
         await using var closing = servers.ConfigureAwait(false);
         await servers.LockAsync(shard).ConfigureAwait(false);
         await MoveAsync(servers).ConfigureAwait(false);
-        if (run.ReservesName)
+        var (state, open) = await servers.ReadStateAsync(shard).ConfigureAwait(false);
+        foreach (var left in state.Databases.Where(one => one.State == DatabaseState.Out && !one.IsOn(open.Server))
+            .DistinctBy(one => one.Server, StringComparer.Ordinal))
         {
-            var (state, open) = await servers.ReadStateAsync(shard).ConfigureAwait(false);
-            foreach (var left in state.Databases.Where(one => one.State == DatabaseState.Out && !one.IsOn(open.Server))
-                .DistinctBy(one => one.Server, StringComparer.Ordinal))
-            {
-                await servers[left.Server].ReserveAsync(left.OpenName).ConfigureAwait(false);
-                await SayAsync("reserve", $"{left.Opened()}").ConfigureAwait(false);
-            }
+            await servers[left.Server].ReserveAsync(left.OpenName).ConfigureAwait(false);
+            await SayAsync("reserve", $"{left.Opened()}").ConfigureAwait(false);
         }
     }
 

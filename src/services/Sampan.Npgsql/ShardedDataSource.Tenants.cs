@@ -139,8 +139,8 @@ public sealed partial class ShardedDataSource
     /// <c>sampan shards clean</c> deletes the database later. If the call fails, call it again.
     /// </summary>
     /// <remarks>
-    /// It waits up to 15 seconds for the tenant's outbox. If messages remain, it logs a warning; with the defaults of
-    /// 0.3, it throws instead, and the tenant stays suspended.
+    /// It waits up to 15 seconds for the tenant's outbox. If messages remain, it throws, and the tenant stays
+    /// suspended.
     /// </remarks>
     /// <inheritdoc cref="SuspendTenantAsync" path="/exception"/>
     public Task RemoveTenantAsync(string tenant, CancellationToken cancellation)

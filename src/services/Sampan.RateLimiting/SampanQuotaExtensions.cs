@@ -7,7 +7,6 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
-using Sampan.Base;
 using Sampan.Limits;
 
 namespace Sampan;
@@ -66,8 +65,6 @@ public static class SampanQuotaExtensions
                 LoggerOf(provider))
             {
                 Sources = section is IConfigurationSection
-                    && provider.GetRequiredService<EtcdConnection>().Options.ReleaseDefaults
-                        .Has(DefaultCase.InvalidQuota)
                     && provider.GetService<IConfiguration>() is IConfigurationRoot root
                         ? root.Providers.OfType<IReleaseChecks>()
                         : [],

@@ -1,10 +1,12 @@
 using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
+using Sampan.Following;
 using Sampan.TestClusters;
 using Sampan.TestSupport;
 
 namespace Sampan.Configuration.Tests;
 
-/// <summary>Purpose: an application can refuse to start with a certificate that does not work.</summary>
+/// <summary>Purpose: a certificate that does not work keeps no application from starting, and is reported.</summary>
 [Trait("Level", "Slow")]
 public sealed class WrongCertificateTests : IDisposable
 {
@@ -15,7 +17,7 @@ public sealed class WrongCertificateTests : IDisposable
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task A_failed_handshake_is_no_outage_if_the_option_says_so(bool isTrustWrong)
+    public async Task After_a_failed_handshake_the_saved_values_apply_and_the_health_check_says_why(bool isTrustWrong)
     {
         using var files = new TlsFiles(_folder);
         using var foreign = new TlsFiles(Path.Combine(_folder, "foreign"));
@@ -27,7 +29,7 @@ public sealed class WrongCertificateTests : IDisposable
         var (trusted, own) = isTrustWrong ? (foreign, files) : (files, foreign);
         using var right = Connect(store, files, files);
         using var wrong = Connect(store, trusted, own);
-        Assert.Equal("5", await StartAsync(right, failsOnTlsError: true, TimeSpan.FromMinutes(1)));
+        Assert.Equal(HealthStatus.Healthy, (await StartAsync(right, TimeSpan.FromMinutes(1))).Status);
 
         // The handshake fails before the start, so that the start need not wait for it.
         for (var i = 0; i < 20 && wrong.TlsFailure is null; i++)
@@ -35,11 +37,13 @@ public sealed class WrongCertificateTests : IDisposable
             await Assert.ThrowsAsync<EtcdException>(() => wrong.ReadAsync(EtcdRange.Key("a"), default));
         }
 
-        var shortly = TimeSpan.FromMilliseconds(1);
-        Assert.Equal("5", await StartAsync(wrong, failsOnTlsError: false, shortly));
-        await Assert.ThrowsAsync<EtcdException>(() => StartAsync(wrong, failsOnTlsError: null, shortly));
-        var error = await Assert.ThrowsAsync<EtcdException>(() => StartAsync(wrong, failsOnTlsError: true, shortly));
-        Assert.StartsWith("The TLS handshake fails (localhost:", error.Message, StringComparison.Ordinal);
+        var health = await StartAsync(wrong, TimeSpan.FromMilliseconds(1));
+        Assert.Equal(HealthStatus.Degraded, health.Status);
+        Assert.Contains("The TLS handshake fails (localhost:", health.Description, StringComparison.Ordinal);
+
+        File.Delete(Path.Combine(_folder, "last-good.json"));
+        var error = await Assert.ThrowsAsync<EtcdException>(() => StartAsync(wrong, TimeSpan.FromSeconds(1)));
+        Assert.Contains("check TrustedCaFile", error.Message, StringComparison.Ordinal);
     }
 
     private static EtcdConnection Connect(TestStore store, TlsFiles trusted, TlsFiles own) => new(new()
@@ -51,16 +55,17 @@ public sealed class WrongCertificateTests : IDisposable
         RequestTimeout = TimeSpan.Zero,
     });
 
-    private async Task<string?> StartAsync(EtcdConnection connection, bool? failsOnTlsError, TimeSpan timeout)
+    private async Task<HealthCheckResult> StartAsync(EtcdConnection connection, TimeSpan timeout)
     {
         await using var session = new EtcdSharedSession(connection);
         using var configuration = new ConfigurationManager();
         configuration.AddEtcdKeys($"{connection.Addresses[0]}", "shop/", options =>
         {
-            (options.Session, options.Cluster.Defaults, options.StartTimeout) = (session, "0.3", timeout);
-            options.FailsOnTlsError = failsOnTlsError ?? options.FailsOnTlsError;
+            options.Session = session;
+            options.StartTimeout = timeout;
             options.LastGoodFile = Path.Combine(_folder, "last-good.json");
         });
-        return configuration["Limit"];
+        Assert.Equal("5", configuration["Limit"]);
+        return await new ConfigurationHealth(configuration).CheckHealthAsync(new HealthCheckContext());
     }
 }

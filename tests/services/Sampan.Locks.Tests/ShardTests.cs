@@ -115,22 +115,21 @@ public sealed class ShardTests(SharedClusters clusters) : IClassFixture<SharedCl
     }
 
     [Fact]
-    public async Task Shards_wait_for_instances_of_an_earlier_release_and_ignore_wrong_keys()
+    public async Task Shards_ignore_wrong_keys_and_each_instance_states_their_number()
     {
         var cluster = await clusters.GetAsync(ServerKind.Sampan);
-        await using var old = new LockProgram($"{cluster.Addresses[0]}");
-        await cluster.PutAsync("/sampan/locks/upgraded:shards/left", """{"shards":7}""");
-        await old.Locks.CreateKeyAsync("/sampan/locks/upgraded:shards/", default);
-        var held = await old.Locks.Find("upgraded").AcquireAsync();
-        var sharded = await old.Locks.CreateKeyAsync("/sampan/locks/upgraded:instances/", default);
-        await using var next = await LeaderProgram.StartAsync(cluster.Addresses[0], "upgraded", shards: 2);
-        await next.Lines.WhenAsync("instances of Sampan 0.3 still run shards of upgraded");
-        await sharded.DeleteAsync();
-        await old.UntilAsync("upgraded", keys: 2);
-        Assert.False(next.HasStartedAgain);
+        await using var other = new LockProgram($"{cluster.Addresses[0]}");
+        await cluster.PutAsync("/sampan/locks/wrong:shards/left", """{"shards":7}""");
+        await other.Locks.CreateKeyAsync("/sampan/locks/wrong:shards/", default);
 
-        await held.DisposeAsync();
+        await using var next = await LeaderProgram.StartAsync(cluster.Addresses[0], "wrong", shards: 2);
+
         await next.LeadsShardsAsync(2);
+
+        // An instance of version 0.4 would wait forever beside a key without the number.
+        var instances = await other.Locks.Connection.ReadAsync(
+            EtcdRange.Prefix("/sampan/locks/wrong:instances/"), default);
+        Assert.EndsWith("\"shards\":2}", Assert.Single(instances.All.Values).Text, StringComparison.Ordinal);
     }
 
     [Theory]

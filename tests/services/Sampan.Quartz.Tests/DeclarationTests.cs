@@ -68,10 +68,8 @@ public sealed class DeclarationTests(SharedStores stores)
         Assert.Equal(expected, await HealthOfAsync(program));
     }
 
-    [Theory]
-    [InlineData("0.2")]
-    [InlineData("0.3")]
-    public async Task With_new_defaults_a_start_keeps_a_missed_run_and_takes_the_new_schedule(string defaults)
+    [Fact]
+    public async Task A_start_keeps_a_missed_run_and_takes_the_new_schedule()
     {
         var address = (await stores.GetAsync(ServerKind.Sampan)).Addresses[0].ToString();
         var (key, missed) = (new TriggerKey("close"), _later.AddYears(-90));
@@ -80,25 +78,21 @@ public sealed class DeclarationTests(SharedStores stores)
         await using var next = await CreateAsync(trigger => trigger.WithCronSchedule("0 0 0 1 6 ? 2099"));
 
         var stored = Assert.IsAssignableFrom<ICronTrigger>(await next.Scheduler.GetTrigger(key));
-        Assert.Equal(defaults is "0.3" ? missed.Year : _later.Year, stored.NextFireTimeUtc?.Year);
-        if (defaults is "0.3")
-        {
-            await next.Scheduler.Start();
-            Assert.Equal(_later.Year, (await next.Probe.NextAsync()).NextFireTimeUtc?.Year);
-        }
+        Assert.Equal(missed.Year, stored.NextFireTimeUtc?.Year);
+        await next.Scheduler.Start();
+        Assert.Equal(_later.Year, (await next.Probe.NextAsync()).NextFireTimeUtc?.Year);
 
         Task<JobProgram> CreateAsync(Action<ITriggerConfigurator<ProbeJob>> schedule) => JobProgram.CreateAsync(
             address,
-            $"missed-{defaults}",
-            quartz => quartz.ScheduleJob<ProbeJob>(trigger => schedule(trigger.WithIdentity(key))),
-            defaults: defaults);
+            "missed",
+            quartz => quartz.ScheduleJob<ProbeJob>(trigger => schedule(trigger.WithIdentity(key))));
     }
 
     [Theory]
     [InlineData("once")]
     [InlineData("daily")]
     [InlineData("daily from a fixed time")]
-    public async Task With_new_defaults_a_start_repeats_no_run(string kind)
+    public async Task A_start_repeats_no_run(string kind)
     {
         var address = (await stores.GetAsync(ServerKind.Sampan)).Addresses[0].ToString();
         var (key, start) = (new TriggerKey("pay"), TimeProvider.System.GetUtcNow().AddSeconds(-1));
@@ -123,29 +117,25 @@ public sealed class DeclarationTests(SharedStores stores)
                 _ = kind is "daily" ? trigger : trigger.StartAt(start);
                 _ = kind is "once" ? trigger : trigger.WithSimpleSchedule(
                     every => every.WithInterval(TimeSpan.FromDays(1)).RepeatForever());
-            }),
-            defaults: "0.3");
+            }));
     }
 
-    [Theory]
-    [InlineData("0.2", "0")]
-    [InlineData("0.3", "7")]
-    public async Task With_new_defaults_a_start_keeps_persistent_data(string defaults, string expected)
+    [Fact]
+    public async Task A_start_keeps_persistent_data()
     {
         var address = (await stores.GetAsync(ServerKind.Sampan)).Addresses[0].ToString();
         await (await CreateAsync("7")).DisposeAsync();
 
         await using var next = await CreateAsync("0");
 
-        Assert.Equal(expected, (await next.Scheduler.GetJobDetail(new JobKey("export")))?.JobDataMap["cursor"]);
+        Assert.Equal("7", (await next.Scheduler.GetJobDetail(new JobKey("export")))?.JobDataMap["cursor"]);
 
         Task<JobProgram> CreateAsync(string cursor) => JobProgram.CreateAsync(
             address,
-            $"data-{defaults}",
+            "data",
             quartz => quartz.ScheduleJob<ProbeJob>(
                 trigger => trigger.WithIdentity("export").StartAt(_later),
-                job => job.WithIdentity("export").PersistJobDataAfterExecution().UsingJobData("cursor", cursor)),
-            defaults: defaults);
+                job => job.WithIdentity("export").PersistJobDataAfterExecution().UsingJobData("cursor", cursor)));
     }
 
     [Fact]

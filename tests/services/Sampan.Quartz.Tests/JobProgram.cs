@@ -74,10 +74,9 @@ internal sealed class JobProgram : IAsyncDisposable
         Action<IQuartzBuilder>? configure = null,
         Action<SampanJobStoreOptions>? options = null,
         TimeSpan? requestTimeout = null,
-        string? scheduler = null,
-        string? defaults = null)
+        string? scheduler = null)
     {
-        var settings = new EtcdClientOptions { Endpoints = { address }, SessionTtl = SessionTtl, Defaults = defaults };
+        var settings = new EtcdClientOptions { Endpoints = { address }, SessionTtl = SessionTtl };
         settings.RequestTimeout = requestTimeout ?? settings.RequestTimeout;
         return CreateAsync(name, quartz =>
         {

@@ -126,8 +126,7 @@ public sealed class RedeclarationTests(SharedStores stores)
                     .AddCalendar("closed", new CronCalendar($"* * * {holiday} * ?") { TimeZone = TimeZoneInfo.Utc },
                         new AddCalendarOptions { Replace = true })
                     .ScheduleJob<ProbeJob>(trigger => trigger.WithIdentity(_key).WithCalendarName("closed")
-                        .WithCronSchedule("0 0 6 * 1 ? 2099", cron => cron.InTimeZone(TimeZoneInfo.Utc))),
-                defaults: "0.3");
+                        .WithCronSchedule("0 0 6 * 1 ? 2099", cron => cron.InTimeZone(TimeZoneInfo.Utc))));
             Assert.Equal(expected, (await program.Scheduler.GetTrigger(_key))?.NextFireTimeUtc?.Day);
         }
     }
@@ -172,6 +171,5 @@ public sealed class RedeclarationTests(SharedStores stores)
         await JobProgram.CreateAsync(
             $"{(await stores.GetAsync(ServerKind.Sampan)).Addresses[0]}",
             name,
-            quartz => quartz.ScheduleJob<ProbeJob>(trigger => declare(trigger.WithIdentity(_key))),
-            defaults: "0.3");
+            quartz => quartz.ScheduleJob<ProbeJob>(trigger => declare(trigger.WithIdentity(_key))));
 }

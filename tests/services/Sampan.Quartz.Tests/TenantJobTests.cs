@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Data.Common;
 using System.Diagnostics;
 using System.Runtime.CompilerServices;
+using System.Text.Json;
 using System.Threading.Channels;
 using Microsoft.Extensions.DependencyInjection;
 using Quartz;
@@ -166,21 +167,20 @@ public sealed class TenantJobTests(SharedStores stores)
     }
 
     [Fact]
-    public async Task Beside_an_earlier_release_only_a_taken_key_gets_a_suffix()
+    public async Task The_node_has_the_format_by_which_version_04_knows_that_it_can_use_suffixes()
     {
-        var cluster = await stores.GetAsync(ServerKind.Sampan);
-        await cluster.PutAsync("/sampan/jobs/mixed/nodes/7f", """{"instance":"old","standby":true}""");
+        using var observer = (await stores.GetAsync(ServerKind.Sampan)).Connect();
+        await using var nodes = new KeyRangeCache(observer, EtcdRange.Prefix("/sampan/jobs/mixed/nodes/"));
         await using var program = await CreateAsync(test: "mixed");
-        foreach (var name in (string[])["acme", "bolt"])
+        await program.Scheduler.Start();
+
+        EtcdKeyValue? node = null;
+        while (node is null)
         {
-            _world.Request.Value = name;
-            await program.Scheduler.ScheduleJob(Job(), Trigger().Build());
+            node = (await nodes.ReadNextAsync(default)).Keys.All.Values.FirstOrDefault();
         }
 
-        _world.Request.Value = null;
-        Assert.Equal(
-            ["report", "report@bolt:1"],
-            (await program.Scheduler.QueryJobs(new JobQuery())).Items.Select(job => job.Key.Name));
+        Assert.Equal(2, JsonElement.Parse(node.Text).GetProperty("format").GetInt32());
     }
 
     [Fact]

@@ -112,21 +112,24 @@ public sealed class CountedQuotaTests(SharedClusters clusters) : IClassFixture<S
     }
 
     [Fact]
-    public async Task Instances_of_version_03_share_the_limit()
+    public async Task Each_stored_slot_counts_once_and_no_slot_is_written()
     {
         const string Slots = "/sampan/quotas/mixed/slots/";
         var cluster = await clusters.GetAsync(ServerKind.Sampan);
         await cluster.PutAsync($"{Slots}1", """{"lease":"7f"}""");
         await cluster.PutAsync($"{Slots}9", """{"lease":"7e"}""");
+
+        // Version 0.4 stores a permit in both of these keys.
+        var end = TimeProvider.System.GetUtcNow().AddHours(1).ToUnixTimeMilliseconds();
+        await cluster.PutAsync($"{Slots}2", $$"""{"ends":{{end}}}""");
+        await cluster.PutAsync("/sampan/quotas/mixed/counts", $$"""{"format":1,"permits":[[{{end}},1]]}""");
         await using var program = await LimitedProgram.StartAsync(
             $"{cluster.Addresses[0]}", ["mixed:Permits=5", "mixed:Window=1h"]);
 
-        Assert.True(await TakeAsync(program, "mixed", "", permits: 3));
+        Assert.True(await TakeAsync(program, "mixed", "", permits: 2));
         Assert.False(await TakeAsync(program, "mixed", ""));
 
-        // That version counts these keys.
-        var slots = (await program.Connection.ReadAsync(EtcdRange.Prefix(Slots), default)).All.Values;
-        Assert.Equal((5, 3), (slots.Count(), slots.Count(slot => slot.Lease != 0)));
+        Assert.Equal(3, (await program.Connection.ReadAsync(EtcdRange.Prefix(Slots), default)).All.Count);
         await cluster.DeleteAsync($"{Slots}9");
         await Poll.UntilAsync(() => TakeAsync(program, "mixed", ""));
         Assert.False(await TakeAsync(program, "mixed", ""));

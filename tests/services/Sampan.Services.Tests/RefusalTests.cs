@@ -18,8 +18,7 @@ public sealed class RefusalTests(SharedClusters clusters) : IClassFixture<Shared
         var cluster = await clusters.GetAsync(ServerKind.Sampan);
         var address = cluster.Addresses[0].ToString();
         await using var other = await ServiceProgram.StartAsync(address, "other");
-        await using var caller = await ServiceProgram.StartAsync(
-            address, "caller", settings: "--SampanServices:Defaults=0.4");
+        await using var caller = await ServiceProgram.StartAsync(address, "caller");
         await cluster.PutAsync("/sampan/services/pay/1", $$$"""{"uris":{"http":"{{{other.Address}}}"}}""");
         await cluster.PutAsync("/sampan/services/pay/2", $$$"""{"uris":{"http":"{{{other.Address}}}"}}""");
         await caller.UntilFoundAsync("pay", 2);
@@ -47,7 +46,7 @@ public sealed class RefusalTests(SharedClusters clusters) : IClassFixture<Shared
         var builder = WebApplication.CreateSlimBuilder(
         [
             $"--SampanServices:Endpoints={address}", $"--SampanServices:LastGoodFile={file}/last-good.json",
-            "--SampanServices:Defaults=0.3", "--SampanServices:DrainTime=0s",
+            "--SampanServices:DrainTime=0s",
         ]);
         builder.WebHost.UseUrls("http://127.0.0.1:0");
         builder.Logging.ClearProviders().AddProvider(lines);

@@ -1,8 +1,10 @@
 using System.Net;
+using System.Text.Json;
 using Medallion.Threading;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
 using Sampan.TestClusters;
 using Sampan.TestSupport.Network;
 
@@ -101,7 +103,11 @@ public sealed class SampanServicesTests(SharedClusters clusters) : IClassFixture
         await using var registered = new KeyRangeCache(connection, EtcdRange.Prefix("/sampan/services/one-lease/"));
         await using (await ServiceProgram.StartAsync(cluster.Addresses[0].ToString(), "one-lease"))
         {
-            Assert.Equal((await UntilAsync(applied, 1))[0].Lease, (await UntilAsync(registered, 1))[0].Lease);
+            var record = (await UntilAsync(applied, 1))[0];
+            Assert.Equal(record.Lease, (await UntilAsync(registered, 1))[0].Lease);
+
+            // Version 0.4 reads this member before it publishes a large map of tenants.
+            Assert.Equal(2, JsonElement.Parse(record.Text).GetProperty("formatMax").GetInt32());
         }
 
         await UntilAsync(applied, 0);

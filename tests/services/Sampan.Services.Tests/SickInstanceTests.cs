@@ -4,7 +4,6 @@ using System.Runtime.CompilerServices;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Http.Resilience;
 using Microsoft.Extensions.ServiceDiscovery;
-using Polly.CircuitBreaker;
 using Sampan.TestClusters;
 using Sampan.TestSupport.Clocks;
 
@@ -21,13 +20,10 @@ public sealed class SickInstanceTests(SharedClusters clusters) : IClassFixture<S
     // What the instance with a port answers. No request leaves the process.
     private Func<int, CancellationToken, Task<HttpStatusCode>> _answer = (_, _) => Task.FromResult(HttpStatusCode.OK);
 
-    [Theory]
-    [InlineData("0.2")]
-    [InlineData("0.3")]
-    [InlineData("0.4")]
-    public async Task Instances_of_a_lost_machine_get_no_requests(string defaults)
+    [Fact]
+    public async Task Instances_of_a_lost_machine_get_no_requests()
     {
-        await using var caller = await StartAsync(defaults);
+        await using var caller = await StartAsync();
         var cluster = await clusters.GetAsync(ServerKind.Sampan);
         await cluster.DeleteAsync($"{_root}/services/pay/2");
         await cluster.DeleteAsync($"{_root}/services/pay/3");
@@ -42,36 +38,20 @@ public sealed class SickInstanceTests(SharedClusters clusters) : IClassFixture<S
     }
 
     [Theory]
-    [InlineData("0.2", false)]
-    [InlineData("0.3", false)]
-    [InlineData("0.4", false)]
-    [InlineData("0.3", true)]
-    public async Task Instances_that_fail_do_not_block_the_healthy_one(string defaults, bool hasOwnDiscovery)
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Instances_that_fail_do_not_block_the_healthy_one(bool hasOwnDiscovery)
     {
-        await using var caller = await StartAsync(defaults, hasOwnDiscovery);
+        await using var caller = await StartAsync(hasOwnDiscovery);
         _answer = (port, _) => Task.FromResult(port == 1 ? HttpStatusCode.OK : HttpStatusCode.InternalServerError);
         Assert.Equal(290, await PostAsync(caller, 300));
         await caller.Lines.WhenAsync("calls to pay avoid the instance 127.0.0.1:2: Failing");
     }
 
     [Fact]
-    public async Task Earlier_defaults_open_the_breaker_only_if_no_instance_works()
-    {
-        await using var caller = await StartAsync("0.3");
-        var count = 0;
-
-        // Each instance fails rarely enough to stay in use, and often enough for the breaker.
-        _answer = (_, _) => Task.FromResult(count++ % 7 == 0 ? HttpStatusCode.BadGateway : HttpStatusCode.OK);
-        Assert.Equal(180, await PostAsync(caller, 210));
-
-        _answer = (_, _) => Task.FromResult(HttpStatusCode.BadGateway);
-        await Assert.ThrowsAsync<BrokenCircuitException>(() => PostAsync(caller, 200));
-    }
-
-    [Fact]
     public async Task Frozen_instances_are_avoided_although_no_call_has_a_time_limit()
     {
-        await using var caller = await StartAsync("0.4");
+        await using var caller = await StartAsync();
         await PostAsync(caller, 3);
         var thaw = new TaskCompletionSource<HttpStatusCode>(TaskCreationOptions.RunContinuationsAsynchronously);
         _answer = (port, stop) => port == 1 ? Task.FromResult(HttpStatusCode.OK) : thaw.Task.WaitAsync(stop);
@@ -87,12 +67,10 @@ public sealed class SickInstanceTests(SharedClusters clusters) : IClassFixture<S
         Assert.Equal([1, 2, 3], _received.Order());
     }
 
-    [Theory]
-    [InlineData("0.3", true)]
-    [InlineData("0.4", false)]
-    public async Task New_defaults_add_no_time_limit_and_leave_other_hosts_alone(string defaults, bool isHandled)
+    [Fact]
+    public async Task Clients_get_no_time_limit_and_other_hosts_no_retry()
     {
-        await using var caller = await StartAsync(defaults);
+        await using var caller = await StartAsync();
         var handlers = caller.Application.Services.GetRequiredService<IHttpMessageHandlerFactory>();
         var hasLimits = false;
         for (var one = handlers.CreateHandler(); one is DelegatingHandler next; one = next.InnerHandler)
@@ -103,7 +81,7 @@ public sealed class SickInstanceTests(SharedClusters clusters) : IClassFixture<S
         _answer = (_, _) => Task.FromResult(HttpStatusCode.BadGateway);
         using var response = await caller.ClientOf("bank.example:9").GetAsync("/");
 
-        Assert.Equal((isHandled, isHandled ? 4 : 1), (hasLimits, _received.Count(port => port == 9)));
+        Assert.Equal((false, 1), (hasLimits, _received.Count(port => port == 9)));
     }
 
     [Theory]
@@ -113,7 +91,7 @@ public sealed class SickInstanceTests(SharedClusters clusters) : IClassFixture<S
     public async Task A_request_goes_to_another_instance_only_if_that_is_safe(
         string method, HttpRequestError error, int attempts)
     {
-        await using var caller = await StartAsync("0.4", name: $"{method}-{error}");
+        await using var caller = await StartAsync(name: $"{method}-{error}");
         _answer = (_, _) => throw new HttpRequestException(error);
         using var request = new HttpRequestMessage(new HttpMethod(method), "/a?b=c");
 
@@ -123,10 +101,24 @@ public sealed class SickInstanceTests(SharedClusters clusters) : IClassFixture<S
         Assert.Equal("http://pay/a?b=c", $"{request.RequestUri}");
     }
 
+    // Sagas mark their calls like this.
+    [Fact]
+    public async Task A_request_whose_sender_retries_it_reaches_only_one_instance()
+    {
+        await using var caller = await StartAsync();
+        _answer = (_, _) => throw new HttpRequestException(HttpRequestError.ResponseEnded);
+        using var request = new HttpRequestMessage(HttpMethod.Get, "/");
+        request.Options.Set(new HttpRequestOptionsKey<bool>("Sampan.OwnRetries"), value: true);
+
+        await Assert.ThrowsAsync<HttpRequestException>(() => caller.ClientOf("pay").SendAsync(request));
+
+        Assert.Single(_received);
+    }
+
     [Fact]
     public async Task The_weight_of_a_version_changes_at_run_time()
     {
-        await using var caller = await StartAsync("0.4");
+        await using var caller = await StartAsync();
         var resolver = caller.Application.Services.GetRequiredService<ServiceEndpointResolver>();
         var before = await resolver.GetEndpointsAsync("http://pay", default);
         var changed = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -156,11 +148,10 @@ public sealed class SickInstanceTests(SharedClusters clusters) : IClassFixture<S
     }
 
     // Starts a caller of a service whose instances have the ports 1 to 3.
-    private async Task<ServiceProgram> StartAsync(
-        string defaults, bool hasOwnDiscovery = false, [CallerMemberName] string name = "")
+    private async Task<ServiceProgram> StartAsync(bool hasOwnDiscovery = false, [CallerMemberName] string name = "")
     {
         var cluster = await clusters.GetAsync(ServerKind.Sampan);
-        _root = $"/{name}-{defaults}-{hasOwnDiscovery}";
+        _root = $"/{name}-{hasOwnDiscovery}";
         for (var port = 1; port <= 3; port++)
         {
             await cluster.PutAsync(
@@ -172,13 +163,12 @@ public sealed class SickInstanceTests(SharedClusters clusters) : IClassFixture<S
             $"{cluster.Addresses[0]}",
             "caller",
             builder => builder.Services.AddSingleton<TimeProvider>(_time)
-                .ConfigureAll<HttpStandardResilienceOptions>(options => options.Retry.Delay = TimeSpan.Zero)
                 .ConfigureHttpClientDefaults(http =>
                 {
                     http.ConfigurePrimaryHttpMessageHandler(() => new Instances(this));
                     _ = hasOwnDiscovery ? http.AddServiceDiscovery() : http;
                 }),
-            settings: [$"--SampanServices:Defaults={defaults}", $"--SampanServices:Root={_root}"]);
+            settings: [$"--SampanServices:Root={_root}"]);
         await caller.UntilFoundAsync("pay", 3);
         return caller;
     }

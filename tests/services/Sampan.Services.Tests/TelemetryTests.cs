@@ -75,8 +75,7 @@ public sealed class TelemetryTests(SharedClusters clusters) : IClassFixture<Shar
                 {
                     "sampan.config.release", "sampan.config.rejected", "sampan.discovery.instances",
                     "sampan.lock.wait.duration", "http.server.request.duration", "http.client.request.duration",
-                    "resilience.polly.pipeline.duration", "dotnet.process.memory.working_set",
-                    "sampan.groups",
+                    "dotnet.process.memory.working_set", "sampan.groups",
                 },
                 receiver.Metrics.Where(metric => metric.Instance == instance).Select(metric => metric.Name)
                     .ToHashSet());

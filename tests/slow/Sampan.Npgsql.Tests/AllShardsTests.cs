@@ -59,7 +59,7 @@ public sealed class AllShardsTests(Site site)
         // This sign-up has chosen a before the drain begins.
         var migrations = 0;
         await service.AddAsync(
-            "globex", () => ++migrations == 1 ? map.SucceedAsync("drain", "a", "--reserve-name") : Task.CompletedTask);
+            "globex", () => ++migrations == 1 ? map.SucceedAsync("drain", "a") : Task.CompletedTask);
         await map.SucceedAsync("add", "--names=initech");
         Assert.Equal((2, 2), (migrations, await service.WriteAsync("acme")));
         Assert.All((await map.Run.Document.ReadAsync(default)).Places.Values, places => Assert.Equal(["b"], places));

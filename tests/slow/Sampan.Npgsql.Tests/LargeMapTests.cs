@@ -74,24 +74,14 @@ public sealed class LargeMapTests(Site site)
     }
 
     [PostgresFact]
-    public async Task Releases_have_all_values_while_an_earlier_version_runs_or_the_map_asks_for_it()
+    public async Task A_large_map_stores_only_changes_whatever_its_instances_and_settings_say()
     {
         var map = await CreateAsync(tenants: 100);
         var (name, record) = ($"shards-{map.Name}", $"/sampan/applied/{map.Name}/old");
-        Assert.Null(await CountValuesAsync("A", "1"));
         await site.Cluster.WriteAsync(
             new EtcdTransaction().Put(record, $$$"""{"releases":{"{{{name}}}":1},"rejected":{}}"""), default);
-        Assert.True(await CountValuesAsync("A", "2") > 200);
-        var error = await Assert.ThrowsAsync<ShardsException>(() => CountValuesAsync("A", new string('x', 1 << 20)));
-        Assert.Contains("as long as old uses an earlier version", error.Message);
+        Assert.Null(await CountValuesAsync("ShardReleases:Format", "1"));
 
-        await site.Cluster.WriteAsync(new EtcdTransaction().Delete(EtcdRange.Key(record)), default);
-        Assert.Null(await CountValuesAsync("A", "3"));
-        Assert.True(await CountValuesAsync(ReleaseFormats.Setting, "1") > 200);
-        var (_, output) = await site.SampanAsync("config", "set", name, $"{ReleaseFormats.Setting}=3");
-        Assert.Contains("is \"3\"; it must be 1", output);
-
-        // Earlier versions refuse a release without this member.
         async Task<int?> CountValuesAsync(string setting, string value)
         {
             var number = await map.Run.Document.PublishAsync([new(setting, value)], "test", default);

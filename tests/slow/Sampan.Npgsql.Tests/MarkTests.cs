@@ -12,7 +12,7 @@ public sealed class MarkTests
         File.ReadAllText(Path.Combine(RepositoryRoot.Path, "tests/compatibility/shard-marks-1.json"))) ?? [];
 
     [Fact]
-    public void Format_1_is_read_and_written_outside_the_section_that_earlier_versions_check()
+    public void Format_1_is_read_and_written_outside_the_section_of_the_map()
     {
         var marks = ShardMapReader.Read("crm", _stored).Marks;
         Assert.Equal(["globex", "a", "crm_acme"], [.. marks.Suspended, .. marks.Drained, .. marks.Removed]);

@@ -62,10 +62,10 @@ public sealed class MoveGuardTests(Site site)
     public async Task A_reserved_name_cannot_be_created_again_and_does_not_hide_the_shard()
     {
         var map = await site.CreateMapAsync();
-        await map.SucceedAsync("move", "0", "--to=b", "--defaults=0.3");
+        await map.SucceedAsync("move", "0", "--to=b");
         await Assert.ThrowsAsync<PostgresException>(
             () => site.A.SqlAsync("postgres", $"CREATE DATABASE {map.Database}"));
-        await map.SucceedAsync("move", "0", "--to=b", "--reserve-name");
+        await map.SucceedAsync("move", "0", "--to=b");
         await map.SucceedAsync("check");
         await map.SucceedAsync("clean", "--older-than=0s");
         var refusal = await Assert.ThrowsAsync<PostgresException>(

@@ -54,7 +54,7 @@ public sealed class ReconcileTests(Site site)
         await TenantChanges.SetSuspendedAsync(map.Run, "globex", isSuspended: false);
         Assert.Contains("is not recorded", await map.SucceedAsync("resume", "acme", "--connection=Username=unknown"));
         await map.Run.Document.ChangeAsync(
-            values => MapMarks.Set(values, map.Name, "Suspended", "globex", "true"), "an earlier version", default);
+            values => MapMarks.Set(values, map.Name, "Suspended", "globex", "true"), "an edit by hand", default);
         await map.SucceedAsync("reconcile");
         Assert.Equal(["globex"], (await map.Run.Document.ReadAsync(default)).Marks.Suspended);
     }

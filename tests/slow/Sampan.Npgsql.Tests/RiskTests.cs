@@ -43,29 +43,28 @@ public sealed class RiskTests(Site site)
     {
         var map = await site.CreateMapAsync(TenantService.Schema);
         await using var output = new StringWriter();
-        var run = map.Run with { Output = output };
+        var run = map.Run with { Output = output, AllowsRiskyMove = true };
         var follower = new RunningFollower(
             site.Cluster, RunningFollower.OptionsOf(map.Name, FollowOptions.PgBouncer, await site.WriteAsync("")));
         await follower.SettleAsync();
-        Assert.Contains("has custom types, such as status", await map.FailAsync("move", "0", "--to=b", "--strict"));
-        Assert.Contains("has custom types", await map.FailAsync("move", "0", "--to=b", "--defaults=0.3"));
+        Assert.Contains("has custom types, such as status", await map.FailAsync("move", "0", "--to=b"));
         Assert.Equal(string.Empty, await map.DatabasesAsync(site.B));
 
-        await map.MoveAsync("b", isOnline: false, run: run);
-        Assert.Contains("has custom types", $"{output}");
-        Assert.DoesNotContain("can still be paused", $"{output}");
+        var said = await map.SucceedAsync("move", "0", "--to=b", "--strict=false");
+        Assert.Contains("has custom types", said);
+        Assert.DoesNotContain("can still be paused", said);
         await map.MoveAsync(
             "a", isOnline: false, async step => await (step == MoveStep.Closed ? follower.DisposeAsync() : new()), run);
         Assert.Contains("can still be paused", $"{output}");
     }
 
     [PostgresFact]
-    public async Task A_strict_move_does_not_send_a_password_that_the_target_can_log()
+    public async Task A_move_does_not_send_a_password_that_the_target_can_log()
     {
         var map = await site.CreateMapAsync();
         await site.A.SqlAsync("postgres", $"CREATE ROLE {map.Name} LOGIN SUPERUSER");
         await site.B.SqlAsync("postgres", $"CREATE ROLE {map.Name} LOGIN CREATEDB");
-        string[] move = ["0", "--to=b", "--online", "--strict", $"--connection=Username={map.Name};Password=secret"];
-        Assert.Contains("afterward.\n  Nothing was changed.", await map.FailAsync("move", move));
+        string[] move = ["0", "--to=b", "--online", $"--connection=Username={map.Name};Password=secret"];
+        Assert.Contains("use --strict=false.\n  Nothing was changed.", await map.FailAsync("move", move));
     }
 }

@@ -33,26 +33,26 @@ public sealed class TenantTests(Site site)
     }
 
     [PostgresFact]
-    public async Task Unsent_messages_cause_a_warning_or_prevent_the_removal_with_the_defaults_of_0_3()
+    public async Task Unsent_messages_prevent_the_removal()
     {
         var map = await site.CreateTenantsAsync("acme");
         var database = (await map.Run.Document.ReadAsync(default)).DatabaseOf("acme");
         await site.A.SqlAsync(database, "CREATE TABLE sampan_outbox AS SELECT generate_series(1, 2) AS id");
         var warnings = new List<string>();
         var run = map.Run with { OutboxTimeout = TimeSpan.Zero, Warn = warnings.Add };
-        using var strict = new EtcdConnection(new EtcdClientOptions { Endpoints = [site.Endpoint], Defaults = "0.3" });
 
-        var refusal = await Assert.ThrowsAsync<ShardsException>(() => TenantChanges.RemoveAsync(
-            run with { Document = new(new ClusterAccess(strict, "ann", run.Time), map.Name) }, "acme"));
+        var refusal = await Assert.ThrowsAsync<ShardsException>(() => TenantChanges.RemoveAsync(run, "acme"));
         Assert.Contains("unsent messages: 2", refusal.Message);
         Assert.Equal("2", await site.A.SqlAsync(database, "SELECT count(*) FROM sampan_outbox"));
+        Assert.Contains("acme", (await map.Run.Document.ReadAsync(default)).Marks.Suspended);
 
+        await site.A.SqlAsync(database, "DELETE FROM sampan_outbox");
         await TenantChanges.RemoveAsync(run, "acme");
-        Assert.Contains("unsent messages: 2", Assert.Single(warnings));
+        Assert.Empty(warnings);
     }
 
     [PostgresFact]
-    public async Task A_failed_migration_a_full_map_and_the_loser_of_a_race_leave_nothing()
+    public async Task A_failed_migration_a_refused_release_and_the_loser_of_a_race_leave_nothing()
     {
         var map = await site.CreateTenantsAsync();
         using var service = new TenantService(site, map);
@@ -63,13 +63,13 @@ public sealed class TenantTests(Site site)
             await service.WriteAsync("acme");
         }));
         await Assert.ThrowsAsync<TenantExistsException>(() => service.AddAsync("acme", () => throw new IOException()));
-        var document = map.Run.Document;
-        var release = await document.PublishAsync([new(ReleaseFormats.Setting, "1"), new("Filler", "")], "", default);
-        var key = $"/sampan/config/shards-{map.Name}/releases/{release}";
-        var usedBytes = (await site.Cluster.ReadAsync(EtcdRange.Key(key), default)).All[key].Value.Length;
-        await document.PublishAsync(
-            [new("Filler", new string('x', DocumentPublisher.SizeBytesMax - usedBytes - 20))], "", default);
-        Assert.Contains("is full", (await Assert.ThrowsAsync<ShardsException>(() => service.AddAsync("x"))).Message);
+
+        // No release has room for this author.
+        var access = new ClusterAccess(site.Cluster, new string('x', DocumentPublisher.SizeBytesMax), map.Run.Time);
+        var run = map.Run with { Document = new(access, map.Name) };
+        var refusal = await Assert.ThrowsAsync<ShardsException>(
+            () => new TenantCreation(run, "x", (_, _) => Task.CompletedTask).RunAsync(wanted: "a"));
+        Assert.Contains("the limit is", refusal.Message);
         Assert.Equal(string.Empty, await map.DatabasesAsync(site.A));
         Assert.Equal(2, await service.WriteAsync("acme"));
     }

@@ -19,6 +19,10 @@ internal sealed class DocumentPublisher(
     // The end of a sweep frees many releases at once, and each deletion is stored too.
     private const int DeletionsMax = 4;
 
+    // A move publishes two releases of its map, which together stay below 10 KB.
+    private const int SmallMapBytesMax = 4000;
+    private const string MapPrefix = "shards-";
+
     private readonly ConfigurationKeys _keys = new(connection.Root);
     private readonly DocumentReader _reader = new(connection, document, releases);
 
@@ -237,15 +241,14 @@ internal sealed class DocumentPublisher(
             Import = release.Import,
             Values = release.Values,
         };
-        var isMap = ReleaseFormats.IsTenantMap(document, release.Values);
+        var isMap = IsTenantMap(document, release.Values);
         if (!isMap && stored with { Shape = release.Shape } is var shaped && Fits(shaped.ToJson()))
         {
             // A document near the limit has no space for its shape, and is exported with full names.
             stored = shaped;
         }
 
-        var parts = !isMap
-            || await ReleaseFormats.IsCompleteAsync(_reader, main, stored, cancellation).ConfigureAwait(false)
+        var parts = !isMap || IsStoredWhole(stored)
             ? [TextOf(stored)]
             : ReleaseChanges.Between(state, main, release.Values).ConvertAll(changes =>
                 TextOf(stored with { Format = StoredRelease.ChangesFormat, Values = null, Changes = changes }));
@@ -275,6 +278,25 @@ internal sealed class DocumentPublisher(
         }
 
         return (number, revision);
+    }
+
+    // A shard map with a database for each tenant changes with each sign-up, so a large one stores only its changes.
+    private static bool IsTenantMap(string document, SortedDictionary<string, string?> values)
+    {
+        if (!document.StartsWith(MapPrefix, StringComparison.Ordinal))
+        {
+            return false;
+        }
+
+        var section = $"Shards:{document[MapPrefix.Length..]}:";
+        return !values.ContainsKey(section + "Count")
+            && values.Keys.Any(name => name.StartsWith(section, StringComparison.OrdinalIgnoreCase));
+    }
+
+    private static bool IsStoredWhole(StoredRelease map)
+    {
+        var sizeBytesMax = map.Base == 0 ? SizeBytesMax : SmallMapBytesMax;
+        return Encoding.UTF8.GetByteCount(map.ToJson()) <= sizeBytesMax;
     }
 
     private static bool Fits(string text) => Encoding.UTF8.GetByteCount(text) <= SizeBytesMax;

@@ -13,6 +13,9 @@ internal sealed record InstanceRecord
         init => field = value ?? new(StringComparer.Ordinal);
     } = new(StringComparer.Ordinal);
 
-    /// <summary>The newest format of releases that the instance can read; 0 if it knows only format 1.</summary>
+    /// <summary>
+    /// The newest format of releases that the instance can read. While an instance lacks it, a publisher of version 0.4
+    /// stores all values of a large map of tenants in each release.
+    /// </summary>
     public int FormatMax { get; init; }
 }

@@ -2,10 +2,7 @@ using System.Text.Json;
 
 namespace Sampan.Documents;
 
-/// <summary>
-/// The value of a release's key. Format 1 has all values. Format 2 has changes instead, and versions that know only
-/// format 1 refuse it, because the values are missing. So they neither use nor overwrite a part of a document.
-/// </summary>
+/// <summary>The value of a release's key. Format 1 has all values. Format 2 has changes instead.</summary>
 internal sealed record StoredRelease
 {
     /// <summary>The format of a release that has only changes.</summary>

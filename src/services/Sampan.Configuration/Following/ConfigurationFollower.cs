@@ -81,8 +81,17 @@ internal sealed class ConfigurationFollower : IAsyncDisposable
         {
             lock (_gate)
             {
-                return _layers.Select(layer => layer.Failure).FirstOrDefault(failure => failure is not null)
+                var failure = _layers.Select(layer => layer.Failure).FirstOrDefault(text => text is not null)
                     ?? _refusal ?? _loops.Failure;
+
+                // A layer fails only after its retries, which can outlast the start with the last-good file.
+                if (_session.Connection.TlsFailure is { } tls)
+                {
+                    var advice = $"The TLS handshake fails ({tls}); check TrustedCaFile, CertificateFile and KeyFile.";
+                    return failure is null ? advice : $"{advice} {failure}";
+                }
+
+                return failure;
             }
         }
     }
@@ -168,12 +177,6 @@ internal sealed class ConfigurationFollower : IAsyncDisposable
                     denial.Code,
                     denial);
             }
-        }
-
-        if (_options.FailsOnTlsError && _session.Connection.TlsFailure is { } failure)
-        {
-            throw new EtcdException(
-                $"The TLS handshake fails ({failure}); check TrustedCaFile, CertificateFile and KeyFile.");
         }
 
         _restored = _file.ReadInstead(LayerNames, problem, isAnswered: _selection.IsComplete);

@@ -1,7 +1,6 @@
 using System.Net;
 using System.Net.Http.Headers;
 using Grpc.Core;
-using Sampan.Connections;
 using Sampan.Endpoints;
 
 namespace Sampan.Balancing;
@@ -45,13 +44,13 @@ internal sealed record Attempt(Balancer Balancer, Target Target)
         }
         catch (HttpRequestException exception) when (IsNotSent(exception))
         {
-            End(request, call, Outcome.NotSent, TimeSpan.Zero);
+            Balancer.End(call, Outcome.NotSent, TimeSpan.Zero);
             throw;
         }
         catch
         {
             // Each time limit of the caller looks like a cancellation here.
-            End(request, call, Outcome.Failure, TimeSpan.Zero);
+            Balancer.End(call, Outcome.Failure, TimeSpan.Zero);
             throw;
         }
 
@@ -62,7 +61,7 @@ internal sealed record Attempt(Balancer Balancer, Target Target)
         }
         else
         {
-            End(request, call, OutcomeOf(response, response.Headers), responseTime);
+            Balancer.End(call, OutcomeOf(response, response.Headers), responseTime);
         }
 
         return response;
@@ -100,15 +99,6 @@ internal sealed record Attempt(Balancer Balancer, Target Target)
             throw new HttpRequestException(
                 HttpRequestError.ConnectionError,
                 $"Another service now has the address of an instance of {Balancer.Service}.");
-        }
-    }
-
-    private void End(HttpRequestMessage request, RunningCall call, Outcome outcome, TimeSpan responseTime)
-    {
-        Balancer.End(call, outcome, responseTime);
-        if (outcome != Outcome.Success)
-        {
-            InstanceFault.Mark(request, Balancer.HasWorkingPeer(Target));
         }
     }
 }

@@ -128,15 +128,6 @@ internal sealed class Balancer(ServiceCalls service, IReadOnlyList<Target> targe
         }
     }
 
-    /// <summary>Whether another instance answers without failures.</summary>
-    public bool HasWorkingPeer(Target target)
-    {
-        lock (service.Gate)
-        {
-            return HasWorkingPeer(target, service.Now);
-        }
-    }
-
     // If no instance was reachable, the cause was probably the network. The first one to answer must not get all calls
     // for minutes, until the trials of the others are due.
     private void AdvanceTrialsAfterOutage(TimeSpan now)

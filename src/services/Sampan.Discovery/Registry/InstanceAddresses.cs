@@ -40,9 +40,9 @@ internal static class InstanceAddresses
     }
 
     /// <summary>
-    /// Returns the named ports of a server; null if it has none. Callers of version 0.3 use only the main addresses, so
-    /// those stay the same, even if one is a port such as <c>admin</c> or <c>grpc</c>, whose names Kestrel sorts first.
-    /// Ordinary requests then get the port <c>http</c> or <c>https</c>.
+    /// Returns the named ports of a server; null if it has none. A main address can be a port such as
+    /// <c>admin</c> or <c>grpc</c>, whose names Kestrel sorts first. Ordinary requests then get the port <c>http</c> or
+    /// <c>https</c>.
     /// </summary>
     /// <param name="endpoints">The names and URLs of Kestrel's configured endpoints.</param>
     /// <param name="listening">Where the server listens.</param>

@@ -1,8 +1,8 @@
 namespace Sampan.Connections;
 
 /// <summary>
-/// Marks HTTP requests whose sender retries them itself, with its own delays. The rules of the program then try one
-/// more instance at most, because 10,000 waiting sagas would otherwise make four times as many requests.
+/// Marks HTTP requests whose sender retries them itself, with its own delays. The balancer sends such a request
+/// to another instance only if no instance has received it.
 /// </summary>
 internal static class OwnRetries
 {

@@ -1,4 +1,5 @@
 using System.Text.Json.Serialization;
+using Sampan.Earlier;
 
 namespace Sampan.Quotas;
 

@@ -21,7 +21,7 @@ internal sealed class QuotaKeys(string root, string quota)
     /// <summary>The beginning of the numbered keys that limit the number of partitions.</summary>
     public string Places { get; } = $"{PrefixOfAll(root)}{quota}/places/";
 
-    /// <summary>The beginning of the numbered keys of version 0.3.</summary>
+    /// <summary>The beginning of the numbered keys that <see cref="Earlier.SlotRecord"/> reads.</summary>
     public string Slots { get; } = $"{PrefixOfAll(root)}{quota}/slots/";
 
     /// <summary>The beginning of the keys with the rule of each application.</summary>

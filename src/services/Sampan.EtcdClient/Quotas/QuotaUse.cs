@@ -1,3 +1,5 @@
+using Sampan.Earlier;
+
 namespace Sampan.Quotas;
 
 /// <summary>A quota as an administrator sees it.</summary>
@@ -12,8 +14,7 @@ internal sealed class QuotaUse
         _found = found.ToLookup(key => key.Key[..(key.Key.LastIndexOf('/') + 1)], StringComparer.Ordinal);
         Name = name;
         var counts = _found[keys.Prefix].FirstOrDefault(key => keys.Counts.Equals(key.Key, StringComparison.Ordinal));
-        Used = PermitRecord.Read(counts).CountAt(now)
-            + _found[keys.Slots].Count(key => SlotRecord.Read(key).Ends is null);
+        Used = PermitRecord.Read(counts).CountAt(now) + _found[keys.Slots].Count(SlotRecord.IsOnlyRecord);
         Rules =
         [
             .. _found[keys.Rules].Select(key => RuleRecord.Read(key)?.Text).OfType<string>()

@@ -23,8 +23,7 @@ internal sealed class DivisionGate(EtcdLockProvider locks, string name, int shar
     {
         while (true)
         {
-            var key = await RetryAsync(() => locks.CreateKeyAsync(_queue.Prefix, shards, stop), stop)
-                .ConfigureAwait(false);
+            var key = await QueueAsync(stop).ConfigureAwait(false);
             var handle = new LockHandle(key);
             await using (handle.ConfigureAwait(false))
             {
@@ -32,7 +31,6 @@ internal sealed class DivisionGate(EtcdLockProvider locks, string name, int shar
                 try
                 {
                     await WaitForTurnAsync(key, end.Token).ConfigureAwait(false);
-                    await WaitForEarlierReleaseAsync(end.Token).ConfigureAwait(false);
                     await work(end.Token).ConfigureAwait(false);
                 }
                 catch (OperationCanceledException) when (end.IsCancellationRequested)
@@ -64,28 +62,7 @@ internal sealed class DivisionGate(EtcdLockProvider locks, string name, int shar
         });
     }
 
-    // An instance of version 0.3 records no number. With shards, it has a key among the instances. Without shards, it
-    // holds or awaits the lock with the service's name.
-    private async Task WaitForEarlierReleaseAsync(CancellationToken stop)
-    {
-        var cache = new KeyRangeCache(locks.Connection, EtcdRange.Prefix(locks.Find($"{name}:instances").Prefix));
-        await using (cache.ConfigureAwait(false))
-        {
-            while ((await cache.ReadNextAsync(stop).ConfigureAwait(false)).Keys.All.Values
-                .Any(key => DivisionOf(key) is { Shards: null }))
-            {
-                Log.EarlierRelease(logger, service, name);
-            }
-        }
-
-        if (shards > 1 && await RetryAsync(() => locks.Find(name).TakeAsync(Timeout.InfiniteTimeSpan, stop), stop)
-            .ConfigureAwait(false) is { } handle)
-        {
-            await handle.DisposeAsync().ConfigureAwait(false);
-        }
-    }
-
-    private async Task<T> RetryAsync<T>(Func<Task<T>> request, CancellationToken stop)
+    private async Task<LockKey> QueueAsync(CancellationToken stop)
     {
         var delay = new RetryDelay(locks.Connection.Time);
         string? failure = null;
@@ -93,7 +70,7 @@ internal sealed class DivisionGate(EtcdLockProvider locks, string name, int shar
         {
             try
             {
-                return await request().ConfigureAwait(false);
+                return await locks.CreateKeyAsync(_queue.Prefix, shards, stop).ConfigureAwait(false);
             }
             catch (EtcdException exception)
             {

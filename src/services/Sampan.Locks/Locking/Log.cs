@@ -36,7 +36,4 @@ internal static partial class Log
         "{Service} waits: this instance divides {Lock} into {Shards} shards, and starts when all instances with "
         + "{Running} have stopped")]
     public static partial void OtherDivision(ILogger logger, string service, string @lock, int shards, int running);
-
-    [LoggerMessage(14008, LogLevel.Information, "{Service} waits: instances of Sampan 0.3 still run shards of {Lock}")]
-    public static partial void EarlierRelease(ILogger logger, string service, string @lock);
 }

@@ -77,6 +77,7 @@ internal sealed class ShardRunner<T>(EtcdLock instances, LeaderLoop<T>[] loops, 
         {
             try
             {
+                // An instance of version 0.4 waits while any of these keys lacks the number of shards.
                 return await instances.Provider.CreateKeyAsync(instances.Prefix, loops.Length, cancellation)
                     .ConfigureAwait(false);
             }

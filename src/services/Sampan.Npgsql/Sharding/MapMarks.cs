@@ -4,7 +4,7 @@ namespace Sampan.Sharding;
 
 /// <summary>
 /// The suspended tenants, drained servers and removed databases of a map. They are in the map's document, but in the
-/// section <c>ShardMarks:NAME</c>, because earlier versions reject a map whose own section has an unknown setting.
+/// section <c>ShardMarks:NAME</c>.
 /// </summary>
 internal sealed class MapMarks
 {

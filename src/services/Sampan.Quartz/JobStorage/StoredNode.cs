@@ -7,7 +7,7 @@ namespace Sampan.JobStorage;
 /// <summary>A running instance of the program. The document is deleted with its session.</summary>
 internal sealed class StoredNode : StoredDocument
 {
-    // Format 1 has no number, and its nodes know neither tenants nor declared triggers.
+    // While a node lacks this number, nodes of version 0.4 mark no declared triggers, and omit the suffixes of tenants.
     private const int Format = 2;
 
     /// <summary>Reads the fields of a node.</summary>
@@ -19,7 +19,6 @@ internal sealed class StoredNode : StoredDocument
         Lease = long.Parse(lease, NumberStyles.HexNumber, CultureInfo.InvariantCulture);
         Instance = root.GetProperty("instance").GetString() ?? string.Empty;
         IsStandby = root.Flag("standby");
-        KnowsTenants = root.TryGetProperty("format", out var format) && format.GetInt32() >= Format;
         Application = root.Text("application");
         Declared = root.TryGetProperty("declared", out var declared)
             ? declared.EnumerateArray().Select(hash => hash.GetUInt64()).ToHashSet()
@@ -34,9 +33,6 @@ internal sealed class StoredNode : StoredDocument
 
     /// <summary>Whether it starts no jobs at the moment.</summary>
     public bool IsStandby { get; }
-
-    /// <summary>Whether it removes the suffixes of tenants from keys.</summary>
-    public bool KnowsTenants { get; }
 
     /// <summary>The name of its application; null if it is unknown.</summary>
     public string? Application { get; }

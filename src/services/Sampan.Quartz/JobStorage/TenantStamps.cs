@@ -5,8 +5,8 @@ using Sampan.Tenants;
 namespace Sampan.JobStorage;
 
 /// <summary>
-/// How jobs and triggers store their tenant. It is an entry of their data, which instances of earlier releases preserve
-/// when they fire a trigger. It is also a suffix of their names, so that tenants can use the same keys.
+/// How jobs and triggers store their tenant. It is an entry of their data. It is also a suffix of their names, so that
+/// tenants can use the same keys.
 /// </summary>
 internal static class TenantStamps
 {

@@ -104,9 +104,7 @@ internal sealed class TenantView(JobTables tables, Tenant? caller, bool isExact 
 
         // A tenant has no identity until its sign-up is complete.
         string[] own = [name + TenantStamps.SuffixOf(owner), name + TenantStamps.SuffixOf(new Tenant(owner.Name))];
-
-        // An instance of an earlier release would neither find a name with a suffix, nor hide the suffix from the job.
-        var isPlain = plain is null ? tables.Nodes.Any(node => !node.KnowsTenants) : Sees(plain.Tenant);
+        var isPlain = plain is not null && Sees(plain.Tenant);
         return own.FirstOrDefault(stored => tables.Find(pathOf(stored)) is not null) ?? (isPlain ? name : own[0]);
     }
 }

@@ -5,7 +5,8 @@ namespace Sampan.Jobs;
 
 /// <summary>
 /// Compares what the instances declare with what is stored. Each node lists its declared triggers, and then marks them,
-/// so a marked trigger that no node lists was left by an earlier version. The lock of the database guards this class.
+/// so a marked trigger that no node lists was left by an earlier version of the application. The lock of the database
+/// guards this class.
 /// </summary>
 internal sealed class Declarations(SchedulerServices scheduler)
 {
@@ -17,8 +18,7 @@ internal sealed class Declarations(SchedulerServices scheduler)
     /// <summary>Marks as many triggers of this node as fit. Their change causes another call.</summary>
     public void Mark(JobTransaction jobs)
     {
-        // A node of an earlier release would remove the mark whenever it fires the trigger.
-        if (Own is null || !jobs.Tables.Nodes.All(node => node.KnowsTenants))
+        if (Own is null)
         {
             return;
         }

@@ -1,6 +1,5 @@
 using Quartz;
 using Quartz.Extensibility;
-using Sampan.Base;
 using Sampan.Connections;
 using Sampan.JobHistories;
 using Sampan.JobStorage;
@@ -222,8 +221,7 @@ internal sealed partial class EtcdJobStore
                 if (!_running.IsInterrupted(id) || !RecoveryPlans.IsDue(jobs, ended[count].JobDetail.Key, id))
                 {
                     var started = keepsData ? _running.Find(id)?.Job : null;
-                    var keepsTrigger = _connection.Options.ReleaseDefaults.Has(DefaultCase.RedeclaredJob)
-                        && _scheduler.Start.Declared?.Contains(ended[count].Trigger.Key) == true;
+                    var keepsTrigger = _scheduler.Start.Declared?.Contains(ended[count].Trigger.Key) == true;
                     CompletionPlans.Complete(jobs, ended[count], started, _time.GetUtcNow(), keepsTrigger);
                 }
             }

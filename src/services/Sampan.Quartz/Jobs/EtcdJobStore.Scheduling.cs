@@ -2,7 +2,6 @@ using Microsoft.Extensions.Logging.Abstractions;
 using Quartz;
 using Quartz.Extensibility;
 using Quartz.Impl;
-using Sampan.Base;
 using Sampan.JobStorage;
 
 namespace Sampan.Jobs;
@@ -28,7 +27,8 @@ internal sealed partial class EtcdJobStore
         await ChangeAsync(
             jobs =>
             {
-                SchedulePlans.AddJob(jobs, job, options.Replace, keepsData: KeepsProgress(DefaultCase.RedeclaredJob));
+                // A starting program must not undo what its jobs have done.
+                SchedulePlans.AddJob(jobs, job, options.Replace, keepsData: _scheduler.Start.IsDeclaring);
                 return true;
             },
             cancellationToken).ConfigureAwait(false);
@@ -228,10 +228,6 @@ internal sealed partial class EtcdJobStore
     public ValueTask<bool> DeleteCalendar(string calendarName, CancellationToken cancellationToken = default) =>
         ChangeAsync(jobs => SchedulePlans.DeleteCalendar(jobs, calendarName), cancellationToken);
 
-    // Whether the caller is a starting program, which must not undo what its jobs have done.
-    private bool KeepsProgress(DefaultCase defaultCase) =>
-        _connection.Options.ReleaseDefaults.Has(defaultCase) && _scheduler.Start.IsDeclaring;
-
     private bool Replace(JobTransaction jobs, TriggerKey key, IOperableTrigger trigger)
     {
         if (jobs.Find(key) is not { } stored)
@@ -240,15 +236,10 @@ internal sealed partial class EtcdJobStore
         }
 
         var declaration = DeclarationOf(trigger);
-        var again = new Redeclaration(jobs, stored, _time.GetUtcNow());
-        if (declaration is not null && KeepsProgress(DefaultCase.RedeclaredJob)
-            && again.Continue(trigger, declaration) is { } continued)
+        if (declaration is not null)
         {
-            trigger = continued;
-        }
-        else if (KeepsProgress(DefaultCase.MissedJob))
-        {
-            trigger = again.Change(trigger);
+            var again = new Redeclaration(jobs, stored, _time.GetUtcNow());
+            trigger = again.Continue(trigger, declaration) ?? again.Change(trigger);
         }
 
         SchedulePlans.ReplaceTrigger(jobs, stored, trigger, keepsPause: !_scheduler.Start.IsComplete);

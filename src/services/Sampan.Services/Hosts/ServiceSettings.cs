@@ -27,9 +27,8 @@ internal sealed class ServiceSettings
             nameof(SampanDiscoveryOptions.Zone), nameof(SampanDiscoveryOptions.DrainTime),
             nameof(SampanConfigurationOptions.StartTimeout), nameof(SampanConfigurationOptions.LastGoodFile),
             nameof(SampanConfigurationOptions.SecretKeyFile), nameof(EtcdClientOptions.LearnsMembers),
-            nameof(SampanConfigurationOptions.FailsOnTlsError), nameof(SampanDiscoveryOptions.WarmUp),
-            nameof(SampanDiscoveryOptions.Connections), nameof(SafeRetriesOnly), nameof(EtcdClientOptions.Defaults),
-            nameof(SampanDiscoveryOptions.Weight),
+            nameof(SampanDiscoveryOptions.WarmUp), nameof(SampanDiscoveryOptions.Connections),
+            nameof(SafeRetriesOnly), nameof(SampanDiscoveryOptions.Weight),
             "Kafka", "TopicPrefix", // Sampan.Messages reads them.
         ];
         if (section.GetChildren().FirstOrDefault(
@@ -41,7 +40,7 @@ internal sealed class ServiceSettings
     }
 
     /// <summary>Whether the application's own standard resilience handlers must not repeat unsafe requests.</summary>
-    public bool SafeRetriesOnly(bool otherwise) => ReadSwitch(nameof(SafeRetriesOnly), otherwise);
+    public bool SafeRetriesOnly => ReadSwitch(nameof(SafeRetriesOnly), otherwise: true);
 
     /// <summary>Changes the settings of the connection to the cluster.</summary>
     public void Apply(EtcdClientOptions options)
@@ -49,7 +48,6 @@ internal sealed class ServiceSettings
         var endpoints = _section.GetSection(nameof(options.Endpoints));
         options.Endpoints =
             [.. endpoints.GetChildren().Select(endpoint => endpoint.Value).Prepend(endpoints.Value).OfType<string>()];
-        options.Defaults = _section[nameof(options.Defaults)];
         options.Root = _section[nameof(options.Root)] ?? options.Root;
         options.UserName = _section[nameof(options.UserName)];
         options.Password = _section[nameof(options.Password)];
@@ -86,7 +84,6 @@ internal sealed class ServiceSettings
     {
         Apply(options.Cluster);
         options.StartTimeout = ReadTime(nameof(options.StartTimeout), options.StartTimeout);
-        options.FailsOnTlsError = ReadSwitch(nameof(options.FailsOnTlsError), options.FailsOnTlsError);
         options.LastGoodFile = _section[nameof(options.LastGoodFile)];
         options.SecretKeyFile = _section[nameof(options.SecretKeyFile)];
         if (_section[nameof(SampanDiscoveryOptions.Zone)] is { } zone)

@@ -106,10 +106,6 @@ public sealed class KmsCommandTests(SharedClusters clusters) : IClassFixture<Sha
     {
         using var site = await KmsSite.CreateAsync(clusters, kind);
         var status = $"status --prefix {site.Root}/secrets/";
-        Assert.Contains("--etcd-prefix", await site.SucceedAsync(status), StringComparison.Ordinal);
-        Assert.Equal(1, (await site.RunAsync($"{status} --defaults 0.3")).Code);
-        await site.SucceedAsync($"{status} --defaults 0.3 --strict=false");
-        status += " --strict";
         var elsewhere = await site.RunAsync(status);
         Assert.True(elsewhere.Code == 1 && elsewhere.Said.Contains("--etcd-prefix", StringComparison.Ordinal));
         await site.Cluster.PutAsync($"{site.Root}/namespaces/default", "k8s");

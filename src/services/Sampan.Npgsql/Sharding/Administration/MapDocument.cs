@@ -1,4 +1,3 @@
-using Sampan.Base;
 using Sampan.Documents;
 
 namespace Sampan.Sharding.Administration;
@@ -16,9 +15,6 @@ internal sealed class MapDocument(ClusterAccess cluster, string name, ReleaseCac
 
     /// <summary>The name with the root of its keys, which differs between the environments of a cluster.</summary>
     public string Path => $"{cluster.Connection.Root}/{name}";
-
-    /// <summary>The defaults that the connection to the cluster selects.</summary>
-    public ReleaseDefaults Defaults => cluster.Connection.Options.ReleaseDefaults;
 
     /// <summary>Reads the releases and the instances.</summary>
     public DocumentReader Reader => new(cluster.Connection, ShardMap.DocumentOf(name), _releases);

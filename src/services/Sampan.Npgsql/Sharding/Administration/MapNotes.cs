@@ -6,7 +6,7 @@ namespace Sampan.Sharding.Administration;
 /// <remarks>
 /// 1. A change writes a higher stamp to the map, and only then a note with that stamp.
 /// 2. So a note has a higher stamp than the map only if the map has lost the change.
-/// 3. An outdated note therefore never undoes a change that has no note, such as that of an earlier version.
+/// 3. An outdated note therefore never undoes a change that has no note, such as an edit of the map.
 /// 4. Stamps follow the clock, so that a change after a restore also wins over the lost ones.
 /// </remarks>
 internal sealed class MapNotes(ShardsRun run)
@@ -20,7 +20,7 @@ internal sealed class MapNotes(ShardsRun run)
     /// <summary>The empty database for the notes about servers. A drained server has no other one.</summary>
     public string ServersDatabase => $"sampan_shards_{run.Document.Name}";
 
-    /// <summary>The setting with a stamp. It is outside the sections that earlier versions check.</summary>
+    /// <summary>The setting with a stamp. It is outside the sections that refuse unknown settings.</summary>
     public string SettingOf(string kind, string name) => $"ShardStamps:{run.Document.Name}:{kind}:{name}";
 
     /// <summary>The stamp of the last change of a tenant or server; 0 if it has none.</summary>

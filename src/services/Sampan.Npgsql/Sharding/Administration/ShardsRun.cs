@@ -22,14 +22,8 @@ internal sealed record ShardsRun(
     /// <summary>Settings of Npgsql that differ for the connection of an online move from target to source.</summary>
     public string? Subscription { get; init; }
 
-    /// <summary>Whether a move keeps the name of the database occupied on the server that the shard has left.</summary>
-    public bool ReservesName { get; init; }
-
-    /// <summary>Whether a move that would begin with a warning is refused.</summary>
-    public bool RefusesRiskyMove { get; init; }
-
-    /// <summary>Whether a removal fails for unsent messages, regardless of the defaults of the connection.</summary>
-    public bool RefusesUnsentMessages { get; init; }
+    /// <summary>Whether a move only warns of a risk for a password or for the clients of PgBouncer.</summary>
+    public bool AllowsRiskyMove { get; init; }
 
     /// <summary>How long the command waits for another one. A killed one can still have a statement running.</summary>
     public TimeSpan LockTimeout { get; init; } = TimeSpan.FromSeconds(10);

@@ -1,12 +1,11 @@
 using System.Globalization;
-using Sampan.Base;
 
 namespace Sampan.Sharding.Administration;
 
 /// <summary>Looks at the outbox of a tenant that is being removed. No instance reads that outbox afterward.</summary>
 internal static class UnsentMessages
 {
-    /// <summary>Lets the instances send the rows. With the defaults of 0.3, it throws if rows remain.</summary>
+    /// <summary>Lets the instances send the rows. It throws if rows remain.</summary>
     public static async Task WaitAsync(ShardsRun run, DatabaseServer server, ShardDatabase database, string tenant)
     {
         var begin = run.Time.GetTimestamp();
@@ -17,7 +16,7 @@ internal static class UnsentMessages
             await run.PauseAsync(250).ConfigureAwait(false);
         }
 
-        if (rows > 0 && (run.RefusesUnsentMessages || run.Document.Defaults.Has(DefaultCase.TenantWithUnsentMessages)))
+        if (rows > 0)
         {
             throw new ShardsException(
                 $"Tenant {tenant} is suspended but not removed, because {database} has unsent messages: {rows}. Retry "

@@ -1,4 +1,5 @@
 using System.Security.Cryptography;
+using Sampan.Earlier;
 using Sampan.Quotas;
 
 namespace Sampan.Limits.Counts;
@@ -14,7 +15,7 @@ internal sealed class CountTable(QuotaKeys keys)
 
     private readonly Dictionary<string, (long Revision, PermitRecord Record)> _records = new(StringComparer.Ordinal);
     private readonly Dictionary<int, long> _places = [];
-    private readonly Dictionary<int, (long Revision, SlotRecord Record)> _slots = [];
+    private readonly HashSet<int> _slots = [];
 
     // The revision of each result that the watch has not reached yet. Older events of such a key are ignored.
     private readonly Dictionary<string, long> _ahead = new(StringComparer.Ordinal);
@@ -23,8 +24,8 @@ internal sealed class CountTable(QuotaKeys keys)
     /// <summary>The number of partitions.</summary>
     public int Places => _places.Count;
 
-    /// <summary>The number of permits that instances of version 0.3 have given.</summary>
-    public int EarlierPermits => _slots.Values.Count(slot => slot.Record.Ends is null);
+    /// <summary>The number of permits that only a <see cref="SlotRecord"/> counts.</summary>
+    public int Slots => _slots.Count;
 
     /// <summary>Returns a record, and the revision that a change of it requires.</summary>
     public (long Revision, PermitRecord Record) Find(string key) =>
@@ -69,11 +70,6 @@ internal sealed class CountTable(QuotaKeys keys)
     /// <summary>Returns a free place, or null. A random choice keeps instances from taking the same one.</summary>
     public int? FindPlace(int partitions) =>
         Places < partitions ? Shuffle(partitions).First(place => !_places.ContainsKey(place)) : null;
-
-    /// <summary>Returns the slots below a limit that can be taken, with the revisions that this requires.</summary>
-    public IEnumerable<(int Number, long Revision)> FindSlots(int permits, long now) => Shuffle(permits)
-        .Where(number => !_slots.TryGetValue(number, out var slot) || slot.Record.Ends <= now)
-        .Select(number => (number, _slots.GetValueOrDefault(number).Revision));
 
     /// <summary>Returns transactions that delete the idle partitions, and the places that no partition has.</summary>
     public List<EtcdTransaction> PlanDeletions(long now)
@@ -140,7 +136,11 @@ internal sealed class CountTable(QuotaKeys keys)
         }
         else if (QuotaKeys.NumberOf(keys.Slots, name) is { } slot)
         {
-            Set(_slots, slot, key, found => (found.ModRevision, SlotRecord.Read(found)));
+            _slots.Remove(slot);
+            if (key is not null && SlotRecord.IsOnlyRecord(key))
+            {
+                _slots.Add(slot);
+            }
         }
     }
 }

@@ -23,9 +23,6 @@ internal sealed class CountedLimit(QuotaCluster cluster, QuotaOptions rule)
     private CountRule _rule = CountRule.Of(rule);
     private bool _isCrowded;
 
-    // Only the task of the quota itself uses it.
-    private (long End, long Id) _lease;
-
     /// <summary>Completes when the keys and the time are known.</summary>
     public Task Ready => _ready.Task;
 
@@ -223,8 +220,7 @@ internal sealed class CountedLimit(QuotaCluster cluster, QuotaOptions rule)
         var transaction = new EtcdTransaction();
         foreach (var put in write.Puts)
         {
-            var lease = put.IsSlot ? await GetLeaseAsync(write.End, limit.Token).ConfigureAwait(false) : 0;
-            transaction.Put(put.Key, put.Value, put.Revision, lease);
+            transaction.Put(put.Key, put.Value, put.Revision);
         }
 
         var result = await cluster.Connection.WriteAsync(transaction, limit.Token).ConfigureAwait(false);
@@ -242,25 +238,8 @@ internal sealed class CountedLimit(QuotaCluster cluster, QuotaOptions rule)
         return result.IsApplied;
     }
 
-    private async Task<long> GetLeaseAsync(long end, CancellationToken cancellation)
-    {
-        if (_lease.End != end)
-        {
-            var ttl = TimeSpan.FromMilliseconds(end - cluster.Clock.Now);
-            _lease = (end, await cluster.Connection.GrantLeaseAsync(ttl, cancellation).ConfigureAwait(false));
-        }
-
-        return _lease.Id;
-    }
-
     private void Reject(PermitWrite write, string reason)
     {
-        // A restore can have ended the lease.
-        if (write.Puts.Exists(put => put.IsSlot))
-        {
-            _lease = default;
-        }
-
         write.Requests.ForEach(request => request.TrySetResult(QuotaLease.Rejected(CountRule.RequestTime)));
         cluster.ReportFailure(reason);
     }

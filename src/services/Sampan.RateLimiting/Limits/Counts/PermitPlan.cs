@@ -7,8 +7,6 @@ namespace Sampan.Limits.Counts;
 /// <summary>Decides on the requests of one partition at one moment, from what an instance knows.</summary>
 internal sealed class PermitPlan
 {
-    // Version 0.3 accepts no larger limit, and etcd no transaction with more than 128 keys.
-    private const int SlotsMax = 1000, SlotsOfWriteMax = 100;
     private const int NameLengthMax = 64;
 
     private readonly CountTable _table;
@@ -19,7 +17,6 @@ internal sealed class PermitPlan
     private readonly long _now;
     private readonly long _revision;
     private readonly PermitRecord _record;
-    private readonly List<(int Number, long Revision)>? _slots;
 
     /// <summary>Collects the facts. The empty partition is the quota itself.</summary>
     public PermitPlan(CountTable table, QuotaKeys keys, CountRule rule, string partition, long now)
@@ -32,13 +29,8 @@ internal sealed class PermitPlan
         _now = now;
         (_revision, _record) = table.Find(_key);
         var isWhole = partition.Length == 0;
-        Free = rule.Permits - _record.CountAt(now) - (isWhole ? table.EarlierPermits : 0);
+        Free = rule.Permits - _record.CountAt(now) - (isWhole ? table.Slots : 0);
         NeedsPlace = !isWhole && _record.Place is null;
-        if (isWhole && rule.Permits <= SlotsMax && Free > 0)
-        {
-            _slots = [.. table.FindSlots(rule.Permits, now)];
-            Free = Math.Min(Free, _slots.Count);
-        }
     }
 
     /// <summary>The permits that are left; negative after the limit was lowered.</summary>
@@ -58,7 +50,7 @@ internal sealed class PermitPlan
             return null;
         }
 
-        // The ends of other partitions and of the permits of version 0.3 are not known here.
+        // The ends of other partitions and of slots are not known here.
         var end = _record.FindEndOf(missing, _now);
         return QuotaLease.Rejected(end is { } known ? TimeSpan.FromMilliseconds(known - _now) : _rule.Lifetime);
     }
@@ -67,17 +59,15 @@ internal sealed class PermitPlan
     public PermitWrite Write(IEnumerable<PermitRequest> waiting)
     {
         var requests = new List<PermitRequest>();
-        var room = _slots is null ? Free : Math.Min(Free, SlotsOfWriteMax);
         var count = 0;
-        foreach (var request in waiting.TakeWhile(one => count == 0 || (long)count + one.Permits <= room))
+        foreach (var request in waiting.TakeWhile(one => count == 0 || (long)count + one.Permits <= Free))
         {
             requests.Add(request);
             count += request.Permits;
         }
 
-        var end = _rule.EndOf(_now);
         var place = NeedsPlace ? _table.FindPlace(_rule.Partitions) : _record.Place;
-        var record = _record.Add(count, end, _now) with
+        var record = _record.Add(count, _rule.EndOf(_now), _now) with
         {
             Partition = _partition.Length == 0 ? null : PlainText.Line(_partition, NameLengthMax),
             Place = place,
@@ -89,9 +79,6 @@ internal sealed class PermitPlan
             puts.Add(new(QuotaKeys.Numbered(_keys.Places, number), string.Empty, Revision: 0));
         }
 
-        var value = new SlotRecord(end).ToJson();
-        puts.AddRange((_slots ?? []).Take(Math.Min(count, SlotsOfWriteMax)).Select(slot =>
-            new PermitWrite.Put(QuotaKeys.Numbered(_keys.Slots, slot.Number), value, slot.Revision, IsSlot: true)));
-        return new PermitWrite(requests, puts, end);
+        return new PermitWrite(requests, puts);
     }
 }

@@ -3,17 +3,16 @@ using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.Configuration.EnvironmentVariables;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
-using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Http;
 using Microsoft.Extensions.Http.Resilience;
-using Sampan.Base;
+using Sampan;
 using Sampan.Calls;
 using Sampan.Connections;
 using Sampan.Hosts;
 using Sampan.Telemetry;
 using Sampan.Tenants;
 
-namespace Sampan;
+namespace Microsoft.Extensions.Hosting;
 
 /// <summary>Adds all that a service needs from a cluster.</summary>
 public static class SampanServicesExtensions
@@ -68,16 +67,10 @@ public static class SampanServicesExtensions
             .AddSingleton<IHttpMessageHandlerBuilderFilter, ServiceDiscoveryFilter>()
             .AddSampanDiscovery(options => settings.Apply(discovery = options))
             .AddHttpClient();
-        if (!cluster.ReleaseDefaults.Has(DefaultCase.StandardResilienceHandler))
+        if (settings.SafeRetriesOnly)
         {
-            // Each service has its own circuit breaker.
-            builder.Services.ConfigureHttpClientDefaults(http => http
-                .AddStandardResilienceHandler(ResilienceRules.Apply).SelectPipelineBy(_ => ResilienceRules.BreakerOf));
+            builder.Services.PostConfigureAll<HttpStandardResilienceOptions>(SafeRetries.Apply);
         }
-
-        _ = settings.SafeRetriesOnly(otherwise: cluster.ReleaseDefaults.Has(DefaultCase.OwnResilienceHandler))
-            ? builder.Services.PostConfigureAll<HttpStandardResilienceOptions>(ResilienceRules.RetrySafely)
-            : builder.Services.AddSingleton<IHttpMessageHandlerBuilderFilter, SecondHandlerWarning>();
 
         // The function that returns the tenant of a job's caller may need the services of its request.
         builder.Services.AddHttpContextAccessor().TryAddSingleton(provider =>
@@ -96,12 +89,6 @@ public static class SampanServicesExtensions
         {
             settings.Apply(options);
             configure?.Invoke(options);
-            if (!cluster.ReleaseDefaults.Includes(options.Cluster.ReleaseDefaults))
-            {
-                throw new ArgumentException(
-                    "Cluster.Defaults reaches only the configuration; set SampanServices:Defaults.", nameof(configure));
-            }
-
             discovery.LastGoodFile = settings.RegistryFileOf(options.LastGoodFile);
             options.Session = options.Cluster.IsSameAs(cluster) ? session : null;
         });
