@@ -31,12 +31,10 @@ public static class ConfigurationCodec
     public const int BytesMax =
         HeaderBytes + (5 * 4) + (Configuration.MembersMax * ((2 * 8) + ConfigurationLists.MemberBytes));
 
-    /// <summary>The format that every release reads.</summary>
+    /// <summary>The format without addresses.</summary>
     public const byte ListsFormat = 1;
 
-    /// <summary>
-    /// The format with addresses, which stores that only know version 4 of the peer protocol cannot read.
-    /// </summary>
+    /// <summary>The format with addresses.</summary>
     public const byte RolesFormat = 2;
 
     private const int HeaderBytes = 10;

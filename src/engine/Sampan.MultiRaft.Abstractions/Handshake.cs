@@ -5,41 +5,14 @@ namespace Sampan.MultiRaft.Abstractions;
 /// <summary>Identifies a store. It is the first message on every stream.</summary>
 public sealed record Handshake
 {
-    /// <summary>
-    /// A version of the peer protocol that every release can use. It never changes, because compiled programs contain
-    /// its value. <see cref="NewestProtocol"/> is the version that this code uses.
-    /// </summary>
-    public const uint CurrentProtocol = 7;
+    /// <summary>The lowest version of the peer protocol that this code can use: that of the last release.</summary>
+    internal const uint OldestProtocol = 11;
 
-    /// <summary>The lowest version that this code can also use.</summary>
-    public const uint OldestProtocol = 4;
-
-    /// <summary>
-    /// The first version with addresses of stores, with control requests that are forwarded to the leader, and with
-    /// forwarded proposals for one term only.
-    /// </summary>
-    public const uint AddressProtocol = 5;
-
-    /// <summary>The first version with heartbeats between stores, and with groups that hibernate.</summary>
-    public const uint HeartbeatProtocol = 6;
-
-    /// <summary>The first version with queries that are forwarded to the leader.</summary>
-    public const uint QueryProtocol = 7;
-
-    /// <summary>The first version in which stores tell each other which commands they know.</summary>
-    public const uint CommandProtocol = 8;
-
-    /// <summary>The first version in which the receiver of a snapshot can request attached files.</summary>
-    public const uint AttachedProtocol = 9;
-
-    /// <summary>The first version in which a follower can forward several commands as one run.</summary>
-    internal const uint RunProtocol = 10;
-
-    /// <summary>The first version whose hello can tell the receiver that it is not the store it claims to be.</summary>
-    internal const uint ExpectationProtocol = 11;
+    /// <summary>What an administrator does about a store whose protocol is too old.</summary>
+    internal const string UpgradeRemedy = "upgrade all members to Sampan 0.4 first, and run `sampan upgrade finish`";
 
     /// <summary>The version of the peer protocol that this code uses.</summary>
-    public static uint NewestProtocol => ExpectationProtocol;
+    public static uint NewestProtocol => 11;
 
     /// <summary>
     /// The question of a new store that does not know its ID yet: which stores are members. The answer is a handshake

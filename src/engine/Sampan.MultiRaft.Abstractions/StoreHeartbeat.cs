@@ -7,15 +7,6 @@ namespace Sampan.MultiRaft.Abstractions;
 /// </summary>
 public sealed record StoreHeartbeat
 {
-    /// <summary>0, or in an earlier release the number of the group worker that sends it.</summary>
-    public required byte Worker { get; init; }
-
-    /// <summary>
-    /// 1, because a heartbeat speaks for all group workers of its store. An earlier release sends the number of its
-    /// workers. A store ignores the message unless this is 1.
-    /// </summary>
-    public required byte Workers { get; init; }
-
     /// <summary>The sender's clock when it sent the message. Only the sender may interpret the value.</summary>
     public required Instant Stamp { get; init; }
 

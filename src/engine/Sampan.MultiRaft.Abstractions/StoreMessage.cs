@@ -17,19 +17,6 @@ public sealed class StoreMessage
     /// <summary>The group that the message concerns.</summary>
     public GroupId Group { get; }
 
-    /// <summary>The lowest version of the protocol with this message.</summary>
-    public uint ProtocolMin => Kind switch
-    {
-        StoreMessageKind.ForwardRun or StoreMessageKind.RunRefusal => Handshake.RunProtocol,
-        StoreMessageKind.Query or StoreMessageKind.QueryAnswer => Handshake.QueryProtocol,
-        _ when Snapshot is { Kind: SnapshotFrameKind.Request } => Handshake.AttachedProtocol,
-        StoreMessageKind.Heartbeat => Handshake.HeartbeatProtocol,
-        _ when Raft is { IsHibernation: true } => Handshake.HeartbeatProtocol,
-        StoreMessageKind.Control or StoreMessageKind.ControlAnswer => Handshake.AddressProtocol,
-        _ when Forward is { Term: > 0 } => Handshake.AddressProtocol,
-        _ => Handshake.OldestProtocol,
-    };
-
     /// <summary>A message between replicas.</summary>
     public Message? Raft { get; private init; }
 

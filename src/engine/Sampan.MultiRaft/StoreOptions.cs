@@ -51,13 +51,6 @@ public sealed record StoreOptions
     /// </summary>
     public TimeSpan ElectionRoundTrip { get; init; } = _electionRoundTrip;
 
-    /// <summary>
-    /// Whether leaders add the reported addresses of stores to configurations without any, when all members are
-    /// connected. Then a member that has moved is found although the others still have its former address in their
-    /// settings. Releases that only know version 4 of the peer protocol can no longer take part after that.
-    /// </summary>
-    public bool RecordsAddresses { get; init; } = true;
-
     /// <summary>Whether linearizable reads may use leader leases.</summary>
     public bool LeaseReads { get; init; }
 

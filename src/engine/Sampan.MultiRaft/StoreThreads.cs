@@ -23,9 +23,6 @@ public sealed record StoreThreads
     /// </remarks>
     public int DiskApplyWorkers { get; init; } = 16;
 
-    /// <summary>Has no effect. Group workers, apply workers and the log writer have their own threads.</summary>
-    public bool IsFused { get; init; } = true;
-
     /// <summary>How long the apply worker runs before it returns to other workers on its thread.</summary>
     public TimeSpan ApplySlice { get; init; } = TimeSpan.FromMicroseconds(100);
 

@@ -17,9 +17,6 @@ namespace Sampan.Transport;
 /// </summary>
 public sealed class PeerTransport : ITransport, IDisposable
 {
-    // Part of the reason with which stores that only know version 4 of the protocol refuse any other one.
-    private const string OldestRefusal = " speaks version ";
-
     private readonly PeerTransportOptions _options;
     private readonly TimeProvider _time;
     private readonly GuardedPeerEvents _events;
@@ -195,12 +192,6 @@ public sealed class PeerTransport : ITransport, IDisposable
     {
         var traffic = PriorityClasses.TrafficOf(message);
         var stream = _peers.TryGetValue(to, out var peer) ? peer.Current : null;
-        // An older store cannot read such a message. None is important: later ones replace it.
-        if (stream is not null && stream.Protocol < message.ProtocolMin)
-        {
-            return;
-        }
-
         if (stream is not null && TrySend(stream, traffic, message, mayWait))
         {
             return;
@@ -483,8 +474,7 @@ public sealed class PeerTransport : ITransport, IDisposable
     {
         var peer = PeerOf(store, handler);
         stream.IsPreferred = _options.Store.CompareTo(store) < 0;
-        stream.UsesOldestHello = peer.NeedsOldestHello;
-        var refusal = stream.Call(
+        return stream.Call(
             handler,
             store,
             () =>
@@ -493,12 +483,6 @@ public sealed class PeerTransport : ITransport, IDisposable
                 return peer.Current is null && (stream.IsPreferred || !ScheduleOf(store).HasAccepted);
             },
             out other);
-        var needsOldest = refusal is null
-            ? other is { Protocol: < Handshake.AddressProtocol }
-            : !stream.UsesOldestHello && refusal.Contains(OldestRefusal, StringComparison.Ordinal);
-        peer.NeedsOldestHello = needsOldest;
-        // The next attempt follows soon, and reports other reasons.
-        return refusal is not null && needsOldest ? string.Empty : refusal;
     }
 
     private string? Answer(PeerStream stream, ITransportHandler handler, out Handshake? other) => stream.Answer(
@@ -531,7 +515,6 @@ public sealed class PeerTransport : ITransport, IDisposable
     private void Carry(PeerStream stream, Handshake other, ITransportHandler handler)
     {
         var peer = PeerOf(other.Store, handler);
-        stream.Protocol = Math.Min(other.Protocol, Handshake.NewestProtocol);
         stream.CountIn(peer.Counter);
         var writer = new Thread(stream.RunWriter) { IsBackground = true, Name = $"peer-write-{other.Store}" };
         writer.Start();

@@ -32,7 +32,6 @@ internal sealed class EtcdRequests
     private readonly IGroupDirectory _groups;
     private readonly TimeProvider _time;
     private readonly GroupClient _client;
-    private readonly EarlierReleases _earlier;
     private readonly ActivatedAlarms _alarms;
 
     /// <summary>Creates a translator for etcd's group in this directory. The group may not exist yet.</summary>
@@ -50,7 +49,6 @@ internal sealed class EtcdRequests
         _alarms = alarms;
         _time = time;
         _client = new GroupClient(EtcdGroup.Id, groups, options.RequestTimeout, time);
-        _earlier = new EarlierReleases(_client, options);
     }
 
     /// <summary>The limits of the service.</summary>
@@ -154,7 +152,6 @@ internal sealed class EtcdRequests
             : EtcdCodec.Encode(kind, message.Span);
         try
         {
-            await _earlier.ExcludeBeforeAsync(kind, call.Cancellation).ConfigureAwait(false);
             var caller = Callers.Of(call);
             var applied = await _client.ProposeAsync(Wrap(command, caller), call.Cancellation).ConfigureAwait(false);
             if (caller is null && EtcdCodec.Decode(applied.Result, out _) == EtcdError.UserNameEmpty)

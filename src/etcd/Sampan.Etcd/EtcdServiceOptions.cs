@@ -21,11 +21,6 @@ public sealed record EtcdServiceOptions
     public required ulong MemberId { get; init; }
 
     /// <summary>
-    /// The address at which other members connect to this one, as <c>host:port</c>; null if only this one can use it.
-    /// </summary>
-    public string? Address { get; init; }
-
-    /// <summary>
     /// The peer URLs of the initial members by ID. They are used for members that have not published their URLs yet.
     /// </summary>
     public required IReadOnlyDictionary<ulong, IReadOnlyList<string>> PeerUrls { get; init; }

@@ -40,7 +40,7 @@ public static class EtcdServices
         var requests = new EtcdRequests(
             options, groups, new Callers(observers.Users, tokens, audit), observers.Alarms, time);
         var quota = new EtcdQuota(requests, observers, time);
-        var leases = new LeaseRequests(requests.Group, observers.Leases);
+        var leases = new LeaseRequests(requests.Group);
         var leader = new LeaderLoss(requests, time);
         var queues = new QueueCalls(requests, quota, new OwnerQueue(observers.Waits));
         return

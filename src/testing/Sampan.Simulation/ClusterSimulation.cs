@@ -93,7 +93,6 @@ public sealed class ClusterSimulation
         }
 
         _world.Away = _faults.Stop(mayLose: _options.HasFaults);
-        UpgradeAll();
         _clients.Stop();
         _partClients?.Stop();
         SitOutPauses();
@@ -116,18 +115,6 @@ public sealed class ClusterSimulation
 
         // The last checks can read files, which is a part of the history.
         return (_partClients?.Complete(report) ?? report) with { Hash = _world.Timeline.Hash };
-    }
-
-    // An operator does this at the latest when a store is refused because of its release.
-    private void UpgradeAll()
-    {
-        if (_world.Network.Releases is { NeedsUpgrade: true } releases)
-        {
-            foreach (var store in _world.Stores.Where(store => releases.IsEarlier(store.Id)))
-            {
-                store.Crash(losesPower: false);
-            }
-        }
     }
 
     // Waits until paused processes and slow disk calls have ended.

@@ -130,7 +130,7 @@ internal sealed class Recovery
     {
         while (!isReached())
         {
-            if (!_world.Timeline.Step() || (_world.Timeline.Now > _end && !MaybeWaitForBacklog() && !MaybeUpgrade()))
+            if (!_world.Timeline.Step() || (_world.Timeline.Now > _end && !MaybeWaitForBacklog()))
             {
                 throw new SimulationFailedException(
                     $"not within {_timeLimit.TotalMilliseconds} ms after the faults: {complaint()}: {Describe()}");
@@ -151,22 +151,6 @@ internal sealed class Recovery
         }
 
         return _backlog < before;
-    }
-
-    // If a connection is half open, a leader can miss a rollback and add addresses after the faults have ended. The
-    // others then refuse that store and ask for its upgrade, which an operator performs.
-    private bool MaybeUpgrade()
-    {
-        var refused = _world.Stores.FirstOrDefault(
-            store => store.IsUp && _world.Network.Releases?.IsRolledBackTooLate(store.Id) == true);
-        if (refused is null)
-        {
-            return false;
-        }
-
-        refused.Crash(losesPower: false);
-        BeginWait();
-        return true;
     }
 
     private long CountBacklog() => _committed.Sum(group => StatusesOf(group.Key)

@@ -49,9 +49,7 @@ internal sealed class SimulationWorld
                 : Part?.NewMachine());
 
         // Its own random numbers, so that the rest of a run does not depend on it.
-        Network.Releases = new StoreReleases(this, ids);
-        Network.Listed = new ListedStores(
-            ids, _groups.Values, Network.Releases.AreMixed, new Prng(options.Seed + 0xADD));
+        Network.Listed = new ListedStores(ids, _groups.Values, new Prng(options.Seed + 0xADD));
         _groupIds = [.. _groups.Keys];
         foreach (var id in ids)
         {

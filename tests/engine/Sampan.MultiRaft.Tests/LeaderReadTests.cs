@@ -92,30 +92,6 @@ public sealed class LeaderReadTests
         Assert.False(view.CanRead);
     }
 
-    /// <summary>It could not read the query.</summary>
-    [Fact]
-    public void A_leader_of_an_earlier_release_is_not_asked()
-    {
-        foreach (var store in new[] { _cluster[1], _cluster[2], _cluster[3] }.Except([_follower]))
-        {
-            _cluster.Network.Cut(store.Store);
-            store.Stop();
-            _cluster.Network.Earlier.Add(store.Store);
-            _cluster.Network.Heal(store.Store);
-            store.Start();
-        }
-
-        // The others elect one of them.
-        _cluster.Network.Cut(_follower.Store);
-        _cluster.RunUntil(() => _cluster.Leader(1) is { } next && next != _follower);
-        _cluster.Network.Heal(_follower.Store);
-        _cluster.RunUntil(() => _follower.Group(1).Status is { IsLeader: false } status
-            && status.Leader != ReplicaId.None);
-        var read = Read(_follower);
-        _cluster.RunUntil(() => read.IsCompleted);
-        Assert.Equal(RaftErrorCode.InvalidRequest, CodeOf(read));
-    }
-
     private static Task<ReadResult> Read(HostUnderTest at) =>
         at.Group(1).ReadFromLeaderAsync("count"u8.ToArray(), CancellationToken.None).AsTask();
 

@@ -75,13 +75,13 @@ public sealed class RollingUpgradeTests
     }
 
     [Fact]
-    public void A_store_of_an_earlier_release_counts_as_if_it_knew_all_commands()
+    public void A_store_that_names_no_commands_counts_as_if_it_knew_all_commands()
     {
         var cluster = Cluster(3);
         Restart(cluster, 1, "put", "swap");
         Restart(cluster, 2, "put", "swap");
         cluster.Network.Cut(cluster[3].Store);
-        cluster.Network.Earlier.Add(cluster[3].Store);
+        cluster.Network.WithoutCatalog.Add(cluster[3].Store);
         foreach (var store in new[] { 1, 2, 3 })
         {
             Restart(cluster, store, cluster[store].Vocabulary);
@@ -96,7 +96,7 @@ public sealed class RollingUpgradeTests
     public void A_leader_appends_no_forwarded_command_that_it_does_not_know()
     {
         var cluster = Cluster(3);
-        cluster.Network.Earlier.Add(cluster[3].Store);
+        cluster.Network.WithoutCatalog.Add(cluster[3].Store);
         Restart(cluster, 3, "put", "swap");
         Lead(cluster, 1);
         cluster.RunUntil(() => cluster[3].Group(1).Status.Leader == new ReplicaId(1));

@@ -1,19 +1,17 @@
 using System.Net;
 using System.Net.Sockets;
-using System.Text;
 using Sampan.Base;
 using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
+using Sampan.Transport.Streams;
 using Sampan.Transport.Wire;
 
 namespace Sampan.Transport.Tests;
 
-/// <summary>Purpose: stores exchange messages with those that only know version 4 of the protocol.</summary>
+/// <summary>Purpose: stores exchange messages with those of the last release, and with no older ones.</summary>
 [Trait("Level", "Slow")]
 public sealed class EarlierReleaseTests : IDisposable
 {
-    private const int TermBytes = sizeof(ulong);
-
     private readonly TcpListener _listener = new(IPAddress.Loopback, 0);
     private readonly TestHandler _handler = new(1, 10);
     private readonly PeerTransport _transport;
@@ -37,60 +35,40 @@ public sealed class EarlierReleaseTests : IDisposable
             _handler);
     }
 
-    /// <summary>Such a store refuses the hello of every other version.</summary>
+    /// <summary>Version 0.4 also supports older protocols, and names its highest one again when it accepts.</summary>
     [Fact]
-    public void After_its_refusal_it_gets_the_hello_and_the_messages_of_version_4()
+    public void A_store_of_the_last_release_gets_messages()
     {
         _transport.Start(_handler);
-        using (var first = new UnknownPeer(_listener.AcceptSocket()))
-        {
-            Assert.Equal(Handshake.NewestProtocol, ReadHello(first).Protocol);
-            first.Send(UnknownPeer.Frame(
-                FrameKind.Refuse,
-                PriorityClasses.Control,
-                Encoding.UTF8.GetBytes("store 1 speaks version 7 of the peer protocol, store 2 version 4: bring both "
-                    + "to the same release")));
-        }
+        using var peer = new UnknownPeer(_listener.AcceptSocket());
+        var hello = ReadHello(peer);
+        Assert.Equal((11u, 11u), (hello.ProtocolMin, hello.Protocol));
+        peer.Send(UnknownPeer.Hello(Facts(protocol: 11)));
+        peer.Send(UnknownPeer.Frame(FrameKind.Accept, PriorityClasses.Control, [11, 0, 0, 0]));
+        Assert.Equal(FrameKind.Accept, peer.ReadFrame().Kind);
+        _handler.Hear("connected 2");
 
-        using var second = new UnknownPeer(_listener.AcceptSocket());
-        Assert.Equal(Handshake.OldestProtocol, ReadHello(second).Protocol);
-        Answer(second, accept: []);
-        Assert.Equal("connected 2", _handler.Said.Take());
-
-        var forwarded = new ForwardedProposal
-        {
-            Group = new GroupId(3),
-            Replica = new ReplicaId(2),
-            Origin = new Origin(new StoreId(1), new BootId(10), 1),
-            Command = "command"u8.ToArray(),
-        };
-        // Version 4 has no such message.
-        _transport.Send(new StoreId(2), Heartbeat());
-        _transport.Send(new StoreId(2), StoreMessage.Of(forwarded));
-        var whole = new ByteWriter();
-        StoreMessageCodec.Write(whole, StoreMessage.Of(forwarded));
-        var (kind, payload) = second.ReadFrame();
-        Assert.Equal(FrameKind.Last, kind);
-        Assert.Equal(whole.Written.Length - TermBytes, payload.Length);
-        Assert.True(StoreMessageCodec.TryRead(payload, kept: null, out var read, Handshake.OldestProtocol));
-        Assert.Equal("command"u8.ToArray(), read.Forward?.Command.ToArray());
+        var heartbeat = new StoreHeartbeat { Stamp = Instant.Zero, Echo = Instant.Zero, StoppedLeaders = 7 };
+        _transport.Send(new StoreId(2), StoreMessage.Of(heartbeat));
+        Assert.True(StoreMessageCodec.TryRead(peer.ReadFrame().Payload, kept: null, out var read));
+        Assert.Equal(heartbeat, read.Heartbeat);
     }
 
-    /// <summary>One of them was of an earlier release when the other one connected last.</summary>
     [Fact]
-    public void Two_later_stores_that_use_its_hello_exchange_later_messages()
+    public void A_new_member_that_asks_an_older_cluster_is_told_the_way()
     {
-        _transport.Start(_handler);
-        using var peer = new UnknownPeer(_transport.Endpoint);
-        peer.Send(UnknownPeer.Hello(Facts()));
-        Assert.Equal(Handshake.OldestProtocol, ReadHello(peer).Protocol);
-        var (kind, highest) = peer.ReadFrame();
-        Assert.Equal((FrameKind.Accept, Handshake.NewestProtocol), (kind, BitConverter.ToUInt32(highest)));
-        peer.Send(UnknownPeer.Frame(FrameKind.Accept, PriorityClasses.Control, highest));
-        _handler.Hear("connected 2");
-        _transport.Send(new StoreId(2), Heartbeat());
-        Assert.True(StoreMessageCodec.TryRead(peer.ReadFrame().Payload, kept: null, out var read));
-        Assert.NotNull(read.Heartbeat);
+        using var socket = new Socket(SocketType.Stream, ProtocolType.Tcp);
+        socket.Connect(_listener.LocalEndpoint);
+        using var peer = new UnknownPeer(_listener.AcceptSocket());
+        peer.Send(UnknownPeer.Hello(Facts(protocol: 9)));
+
+        var options = new PeerTransportOptions { Store = default, Listen = new(IPAddress.Loopback, 0), Peers = [] };
+        using var stream = new PeerStream(socket, options, TimeProvider.System);
+        Assert.Equal(
+            "it uses version 9 of the peer protocol: upgrade all members to Sampan 0.4 first, and run "
+            + "`sampan upgrade finish`",
+            stream.Ask(out var members));
+        Assert.Null(members);
     }
 
     /// <summary>Stops the store.</summary>
@@ -100,24 +78,8 @@ public sealed class EarlierReleaseTests : IDisposable
         _listener.Dispose();
     }
 
-    private static Handshake Facts() =>
-        new TestHandler(2, 20).Introduce(new StoreId(1)) with { Protocol = Handshake.OldestProtocol };
-
-    private static StoreMessage Heartbeat() => StoreMessage.Of(new StoreHeartbeat
-    {
-        Worker = 0,
-        Workers = 1,
-        Stamp = Instant.Zero,
-        Echo = Instant.Zero,
-        StoppedLeaders = 0,
-    });
-
-    private static void Answer(UnknownPeer peer, byte[] accept)
-    {
-        peer.Send(UnknownPeer.Hello(Facts()));
-        peer.Send(UnknownPeer.Frame(FrameKind.Accept, PriorityClasses.Control, accept));
-        Assert.Equal(FrameKind.Accept, peer.ReadFrame().Kind);
-    }
+    private static Handshake Facts(uint protocol) =>
+        new TestHandler(2, 20).Introduce(new StoreId(1)) with { Protocol = protocol, ProtocolMin = 4 };
 
     private static Handshake ReadHello(UnknownPeer peer)
     {

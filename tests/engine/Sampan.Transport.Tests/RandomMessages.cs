@@ -42,8 +42,6 @@ internal static class RandomMessages
         6 => StoreMessage.Of(Control(prng).Refuse((RaftErrorCode)prng.NextBelow(18))),
         7 => StoreMessage.Of(new StoreHeartbeat
         {
-            Worker = (byte)prng.NextBelow(4),
-            Workers = (byte)prng.NextBetween(4, 8),
             Stamp = new Instant(prng.NextBelow(int.MaxValue)),
             Echo = new Instant(prng.NextBelow(int.MaxValue)),
             StoppedLeaders = prng.Next(),

@@ -101,14 +101,6 @@ public sealed class StoreMessageCodecTests
         Assert.Equal((7UL, new StoreId(9)), (hello.ClusterId, hello.Store));
         Assert.Equal(Handshake.NewestProtocol + 1, hello.ProtocolMin);
         Assert.False(HandshakeCodec.TryReadHello(new ByteReader(writer.Written[..19].ToArray()), out _));
-
-        // Versions before 5 have no lowest version.
-        writer.Clear();
-        writer.UInt32(3);
-        writer.UInt64(7);
-        writer.UInt64(9);
-        Assert.True(HandshakeCodec.TryReadHello(new ByteReader(writer.Written.ToArray()), out hello));
-        Assert.Equal((3U, new StoreId(9)), (hello.ProtocolMin, hello.Store));
     }
 
     [Fact]
@@ -127,33 +119,27 @@ public sealed class StoreMessageCodecTests
         Assert.False(HandshakeCodec.TryReadHello(new ByteReader(writer.Written.ToArray()), out _));
     }
 
-    /// <summary>
-    /// The bytes of version 8 after those of version 7, as docs/internals/wire-format.md describes them.
-    /// </summary>
+    /// <summary>The bytes after the facts, as docs/internals/wire-format.md describes them.</summary>
     [Fact]
-    public void From_version_8_a_store_tells_which_commands_it_knows()
+    public void A_store_tells_which_commands_it_knows()
     {
         var facts = StoreMessage.Of(new TestHandler(9, 90).Introduce(new StoreId(1)) with
         {
             Commands = [new CommandNames(new GroupId(1), new GroupId(2), ["add", "é"])],
         });
-        var earlier = new ByteWriter();
-        StoreMessageCodec.Write(earlier, facts, protocol: 7);
-        Assert.True(StoreMessageCodec.TryRead(earlier.Written.ToArray(), kept: null, out var read, protocol: 7));
-        Assert.Empty(read.Introduction?.Commands ?? throw new InvalidDataException());
-
         var writer = new ByteWriter();
-        StoreMessageCodec.Write(writer, facts, protocol: 8);
-        Assert.Equal(
+        StoreMessageCodec.Write(writer, facts);
+        Assert.EndsWith(
             "01000000" + "0100000000000000" + "0200000000000000" + "02000000" + "03000000616464" + "02000000C3A9",
-            Convert.ToHexString(writer.Written[earlier.Written.Length..]));
-        Assert.True(StoreMessageCodec.TryRead(writer.Written.ToArray(), kept: null, out read));
+            Convert.ToHexString(writer.Written),
+            StringComparison.Ordinal);
+        Assert.True(StoreMessageCodec.TryRead(writer.Written.ToArray(), kept: null, out var read));
         Assert.Equal(["add", "é"], read.Introduction?.Commands[0].Names);
     }
 
-    /// <summary>The bytes of version 9, as docs/internals/wire-format.md describes them.</summary>
+    /// <summary>The bytes, as docs/internals/wire-format.md describes them.</summary>
     [Fact]
-    public void From_version_9_the_receiver_of_a_snapshot_requests_attached_files()
+    public void The_receiver_of_a_snapshot_requests_attached_files()
     {
         var range = new AttachedRange("7-0", 3, 4);
         var request = StoreMessage.Of(new SnapshotFrame
@@ -167,12 +153,22 @@ public sealed class StoreMessageCodecTests
             "0406" + "0100000000000000" + "0200000000000000" + "0300000000000000" + "0400000000000000"
             + "03000000372D30");
         var writer = new ByteWriter();
-        StoreMessageCodec.Write(writer, request, protocol: 9);
+        StoreMessageCodec.Write(writer, request);
         Assert.Equal(bytes, writer.Written.ToArray());
-        Assert.True(StoreMessageCodec.TryRead(bytes, kept: null, out var read, protocol: 9));
+        Assert.True(StoreMessageCodec.TryRead(bytes, kept: null, out var read));
         Assert.Equal(range, read.Snapshot?.Range);
-        Assert.Equal(9u, request.ProtocolMin);
-        Assert.False(StoreMessageCodec.TryRead(bytes, kept: null, out _, protocol: 8));
+    }
+
+    [Fact]
+    public void A_heartbeat_has_the_bytes_that_the_last_release_reads()
+    {
+        var writer = new ByteWriter();
+        StoreMessageCodec.Write(
+            writer,
+            StoreMessage.Of(new StoreHeartbeat { Stamp = new Instant(2), Echo = new Instant(3), StoppedLeaders = 4 }));
+        Assert.Equal(
+            "080001" + "0200000000000000" + "0300000000000000" + "0400000000000000",
+            Convert.ToHexString(writer.Written));
     }
 
     [Fact]

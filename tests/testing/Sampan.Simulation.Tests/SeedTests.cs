@@ -140,20 +140,6 @@ public sealed class SeedTests
         Assert.InRange(Run(options).QueueSuccesses, least, int.MaxValue);
     }
 
-    /// <summary>Other workloads begin this seed with a release that cannot transfer the files of a queue.</summary>
-    [Fact]
-    [Trait("Level", "Slow")]
-    public void Queue_regions_never_run_on_the_earlier_release()
-    {
-        var options = new SimulationOptions { Seed = 302, Workload = SimulatedWorkload.Queue };
-        Assert.True(AreMixed(options with { Workload = SimulatedWorkload.Registers }));
-        Assert.False(AreMixed(options));
-        Assert.DoesNotContain(FaultKind.StoreUpgraded, Run(options).Faults.Keys);
-
-        static bool AreMixed(SimulationOptions options) =>
-            new SimulationWorld(options, new Prng(options.Seed)).Network.Releases is { AreMixed: true };
-    }
-
     /// <summary>Damaged or unreadable snapshots, learners far behind and late moves are no violations.</summary>
     [Theory]
     [Trait("Level", "Nightly")]

@@ -63,8 +63,7 @@ internal sealed class GroupHibernation
     }
 
     /// <summary>
-    /// A connection to a store was opened. A leader that hibernates without the members there sends them heartbeats. It
-    /// cannot wait for the store's own: an older version has none.
+    /// A connection to a store was opened. A leader that hibernates without the members there sends them heartbeats.
     /// </summary>
     public void StoreConnected(StoreId store, Instant now)
     {
@@ -149,7 +148,7 @@ internal sealed class GroupHibernation
                 continue;
             }
 
-            // A connected store without heartbeats has an older version, or contact has just begun.
+            // With a connected store that has sent no heartbeat, contact has just begun.
             isQuiet = !(view.Accepts(member.Store, out var peer) && peer.IsConnected);
             absent ??= [];
             absent.Add(member.Replica);

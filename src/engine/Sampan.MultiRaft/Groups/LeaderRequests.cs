@@ -121,7 +121,7 @@ internal sealed class LeaderRequests
     {
         if (call.Local is not null && _core.Role != Role.Leader)
         {
-            Forward(call, view);
+            Forward(call);
         }
         else if (call.Request.Query is not null)
         {
@@ -142,7 +142,7 @@ internal sealed class LeaderRequests
     /// Forwards a request to the leader, once. The leader always answers, unless the connection is lost, so a change of
     /// the leader does not end the wait: it is what a transfer waits for.
     /// </summary>
-    private void Forward(ControlCall call, PeerView view)
+    private void Forward(ControlCall call)
     {
         Invariant.Holds(call.Local is not null);
         var leader = _core.Leader;
@@ -152,14 +152,6 @@ internal sealed class LeaderRequests
                 RaftErrorCode.NoLeader,
                 RequestOutcome.NotApplied,
                 $"the request was refused: {RaftErrorCode.NoLeader}{_host.WhyWaiting}");
-            return;
-        }
-
-        var isQuery = call.Request.Query is not null;
-        if (isQuery ? !view.AnswersQueries(store) : view.IsOfEarlierRelease(store))
-        {
-            var code = isQuery ? RaftErrorCode.InvalidRequest : RaftErrorCode.InvalidChange;
-            call.Fail(code, RequestOutcome.NotApplied, Refusals.NeedsUpgrade(store));
             return;
         }
 

@@ -14,7 +14,6 @@ internal sealed class MemberDescriptions(StoreWorkers store, RaftReplica core, G
     // compared again: with many idle groups, that would be most of what their worker does.
     private Configuration? _complete;
     private IReadOnlyList<RecordedStore>? _completeWith;
-    private bool _hasAddresses;
 
     /// <summary>Whether the newest configuration contains all that was known at the last update.</summary>
     public bool AreComplete => ReferenceEquals(core.ConfigurationAt(ulong.MaxValue).Configuration, _complete);
@@ -32,19 +31,12 @@ internal sealed class MemberDescriptions(StoreWorkers store, RaftReplica core, G
         }
 
         var newest = core.ConfigurationAt(ulong.MaxValue).Configuration;
-        var isKnown = ReferenceEquals(newest, _complete) && ReferenceEquals(known, _completeWith);
-        if (isKnown && _hasAddresses)
+        if (ReferenceEquals(newest, _complete) && ReferenceEquals(known, _completeWith))
         {
             return;
         }
 
-        _hasAddresses = MemberUpdates.MayHaveAddresses(newest, store.Options, view);
-        if (isKnown && !_hasAddresses)
-        {
-            return;
-        }
-
-        var isComplete = MemberUpdates.IsComplete(newest, known, _hasAddresses, out var updates);
+        var isComplete = MemberUpdates.IsComplete(newest, known, out var updates);
         if (!isComplete)
         {
             hibernation.Use(store.Clock.Now);

@@ -7,36 +7,11 @@ namespace Sampan.MultiRaft.Groups;
 internal static class MemberUpdates
 {
     /// <summary>
-    /// Whether a leader may add addresses. A store of an earlier release cannot read a configuration with them, and one
-    /// that is not connected may be of such a release.
-    /// </summary>
-    public static bool MayHaveAddresses(Configuration newest, StoreOptions options, PeerView view)
-    {
-        if (ConfigurationCodec.FormatOf(newest) >= ConfigurationCodec.RolesFormat)
-        {
-            return true;
-        }
-
-        foreach (var member in newest.Members)
-        {
-            if (!options.RecordsAddresses || (member.Store != options.Store && !view.KnowsAddresses(member.Store)))
-            {
-                return false;
-            }
-        }
-
-        return true;
-    }
-
-    /// <summary>
     /// Whether the configuration contains all that is known. Otherwise <paramref name="updates"/> has the changes to
     /// try, in this order: all at once; then, if the addresses are too long for the configuration, fewer.
     /// </summary>
     public static bool IsComplete(
-        Configuration newest,
-        IReadOnlyList<RecordedStore> known,
-        bool withAddresses,
-        out List<List<MemberChange>> updates)
+        Configuration newest, IReadOnlyList<RecordedStore> known, out List<List<MemberChange>> updates)
     {
         var located = new List<MemberChange>();
         var bound = new List<MemberChange>();
@@ -47,7 +22,7 @@ internal static class MemberUpdates
                 if (member.Store == store.Store)
                 {
                     var next = member.Incarnation.IsBound ? member : member with { Incarnation = store.Incarnation };
-                    var isLocated = withAddresses && next.Incarnation == store.Incarnation && store.Address is not null;
+                    var isLocated = next.Incarnation == store.Incarnation && store.Address is not null;
                     Add(bound, member, next);
                     Add(located, member, isLocated ? next with { Address = store.Address } : next);
                 }

@@ -216,7 +216,7 @@ internal sealed class RoundProposals
         }
         else if (status == ProposeStatus.NotLeader && _core.Leader != ReplicaId.None && _core.Leader != _host.Replica)
         {
-            Forward(view);
+            Forward();
         }
         else
         {
@@ -356,7 +356,7 @@ internal sealed class RoundProposals
         }
     }
 
-    private void Forward(PeerView view)
+    private void Forward()
     {
         var leader = _core.Leader;
         var isReachable = _peers.TryReach(leader, out var store);
@@ -372,19 +372,6 @@ internal sealed class RoundProposals
             {
                 // The proposal was not sent, so the caller can safely retry it.
                 Refuse(proposal, RaftErrorCode.NoLeader, "there is no connection to the leader");
-                continue;
-            }
-
-            if (proposal.Term is not null && view.IsOfEarlierRelease(store))
-            {
-                Refuse(proposal, RaftErrorCode.LeaderChanged, Refusals.NeedsUpgrade(store));
-                continue;
-            }
-
-            if (proposal is { Count: > 1, Local.Run: { } run } && !view.TakesRuns(store))
-            {
-                run.Attempt.NeedsSingleCommands = true;
-                Refuse(proposal, RaftErrorCode.LeaderChanged, Refusals.NeedsUpgrade(store));
                 continue;
             }
 

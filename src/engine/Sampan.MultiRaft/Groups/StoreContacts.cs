@@ -38,7 +38,7 @@ internal sealed class StoreContacts
     public bool IsOn { get; }
 
     /// <summary>When the next heartbeats are due, if any store receives them.</summary>
-    public Instant NextDue(PeerView view) => IsOn && view.HeartbeatReceivers.Count > 0 ? _sendAt : Instant.Never;
+    public Instant NextDue(PeerView view) => IsOn && view.Connected.Count > 0 ? _sendAt : Instant.Never;
 
     /// <summary>Sends the heartbeats that are due. The first worker does this for all.</summary>
     public void Send(PeerView view, ITransport transport, Instant now)
@@ -49,13 +49,11 @@ internal sealed class StoreContacts
         }
 
         _sendAt = now.After(_options.HeartbeatInterval);
-        foreach (var store in _worker == 0 ? view.HeartbeatReceivers : [])
+        foreach (var store in _worker == 0 ? view.Connected : [])
         {
             var (echo, stoppedLeaders) = _summary.For(store);
             transport.Send(store, StoreMessage.Of(new StoreHeartbeat
             {
-                Worker = 0,
-                Workers = 1,
                 Stamp = now,
                 Echo = echo,
                 StoppedLeaders = stoppedLeaders,

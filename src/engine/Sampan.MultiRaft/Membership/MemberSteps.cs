@@ -60,11 +60,6 @@ internal sealed class MemberSteps
                 ? $"store {other.Store} already has replica {other.Replica} of the group: remove it in the same change"
                 : null;
         }
-
-        foreach (var other in newest.Members)
-        {
-            Objection ??= view.IsOfEarlierRelease(other.Store) ? Refusals.NeedsUpgrade(other.Store) : null;
-        }
     }
 
     /// <summary>Why the change is impossible; null if no reason was found.</summary>

@@ -50,10 +50,6 @@ internal sealed class GroupMembers
         return (groups.Min, members.MaxBy(member => member.Replica).Incarnation);
     }
 
-    /// <summary>Whether a committed configuration cannot be read by stores that know no addresses.</summary>
-    public bool NeedAddresses => _groups.Values.Any(group => group.Committed is { } committed
-        && ConfigurationCodec.FormatOf(committed) >= ConfigurationCodec.RolesFormat);
-
     /// <summary>Sets the newest committed configuration of a group.</summary>
     public void SetCommitted(GroupId group, Configuration committed) =>
         Set(group, _groups.GetValueOrDefault(group) with { Committed = committed });

@@ -36,9 +36,6 @@ internal sealed class LivePeer
     /// <summary>Its process run.</summary>
     public BootId Boot { get; private set; }
 
-    /// <summary>The highest protocol version that it has reported.</summary>
-    public uint Protocol { get; private set; }
-
     /// <summary>Its incarnation.</summary>
     public Incarnation Incarnation { get; }
 
@@ -74,7 +71,6 @@ internal sealed class LivePeer
         }
 
         Boot = accepted.Boot;
-        Protocol = accepted.Protocol;
         Learn(accepted);
     }
 
@@ -86,9 +82,6 @@ internal sealed class LivePeer
     {
         _hasAnswered = true;
         _silentTicks = 0;
-
-        // A later store may have used the hello of an earlier version.
-        Protocol = Math.Max(Protocol, facts.Protocol);
         HasRecordedUs = facts.RecordedReceiver.IsBound ? facts.RecordedReceiver == _self : HasRecordedUs;
         Address = facts.Address ?? Address;
         if (facts.Commands.Count > 0 && !CommandCheck.AreEqual(facts.Commands, _commands))

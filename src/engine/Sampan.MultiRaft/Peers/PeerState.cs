@@ -13,7 +13,4 @@ internal readonly record struct PeerState(
 {
     /// <summary>The address that it reported, if any.</summary>
     public string? Address { get; init; }
-
-    /// <summary>The highest version of the peer protocol that it has reported.</summary>
-    public uint Protocol { get; init; }
 }

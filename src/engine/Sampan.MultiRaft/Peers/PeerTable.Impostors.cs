@@ -71,8 +71,7 @@ internal sealed partial class PeerTable
                 _disconnections.Enqueue(new Disconnection(other.Store, first.Boot, "a new process replaces it"));
                 return false;
             case ProcessDecision.Stop:
-                var canRead = other.Protocol >= Handshake.ExpectationProtocol;
-                var shown = canRead ? View.FencingHandshake with { SecondProcess = other.Boot } : null;
+                var shown = View.FencingHandshake with { SecondProcess = other.Boot };
                 reply.Refuse(Refusals.SecondProcess(other.Store, _self.Store), shown);
                 return true;
             default:

@@ -21,7 +21,6 @@ internal sealed partial class PeerTable
                     IsConnected: peer.OpenStream > 0)
                 {
                     Address = peer.Address,
-                    Protocol = peer.Protocol,
                 });
         }
 
@@ -46,12 +45,19 @@ internal sealed partial class PeerTable
             OtherCommands = _live.Where(pair => pair.Value.OtherCommands.Count > 0)
                 .ToDictionary(pair => pair.Key, pair => pair.Value.OtherCommands),
             Connected = [.. _live.Where(pair => pair.Value.OpenStream > 0).Select(pair => pair.Key)],
-            HeartbeatReceivers =
-            [
-                .. _live.Where(pair => pair.Value is { OpenStream: > 0, Protocol: >= Handshake.HeartbeatProtocol })
-                    .Select(pair => pair.Key),
-            ],
         };
+    }
+
+    private void AnswerQuestion(Handshake question, IHandshakeReply reply)
+    {
+        if (HasCommonProtocol(question))
+        {
+            reply.Refuse(string.Empty, DescribeMembers());
+        }
+        else
+        {
+            reply.Refuse(Refusals.ProtocolOfNewcomer(_self, question));
+        }
     }
 
     /// <summary>

@@ -228,7 +228,7 @@ internal sealed partial class PeerTable
     {
         if (handshake.IsQuestion)
         {
-            reply.Refuse(string.Empty, DescribeMembers());
+            AnswerQuestion(handshake, reply);
             return;
         }
 
@@ -435,7 +435,6 @@ internal sealed partial class PeerTable
         _ when !HasCommonProtocol(other) => Refusals.Protocol(_self, other),
         { Store.Value: 0 } or { Incarnation.IsBound: false } => Refusals.NotAMember(_self),
         _ when other.Store == _self.Store => Refusals.OwnId(_self, other),
-        { Protocol: < Handshake.AddressProtocol } when _groups.NeedAddresses => Refusals.TooOld(other),
         _ => FencingRefusalOf(other),
     };
 

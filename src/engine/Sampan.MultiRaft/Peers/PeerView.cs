@@ -57,9 +57,6 @@ internal sealed class PeerView
     /// <summary>Whether a store tried to connect and was refused, here or elsewhere.</summary>
     public bool HasRefused => _pending.Count > 0;
 
-    /// <summary>Connected stores that read heartbeats between stores, in ascending order.</summary>
-    public IReadOnlyList<StoreId> HeartbeatReceivers { get; init; } = [];
-
     /// <summary>
     /// The commands of this program that other stores do not know, according to what they told last. Usually there are
     /// none.
@@ -157,28 +154,8 @@ internal sealed class PeerView
         (_peers.TryGetValue(store, out var peer) && peer.IsConnected)
         || _pending.Any(known => known.Store == store && known.Incarnation.IsBound);
 
-    /// <summary>
-    /// Whether a store is connected that only knows version 4 of the peer protocol. It can neither read a configuration
-    /// with addresses nor execute forwarded control requests.
-    /// </summary>
-    public bool IsOfEarlierRelease(StoreId store) =>
-        _peers.TryGetValue(store, out var peer) && peer is { IsConnected: true, Protocol: < Handshake.AddressProtocol };
-
     /// <summary>Whether a store is connected.</summary>
     public bool IsConnected(StoreId store) => _peers.TryGetValue(store, out var peer) && peer.IsConnected;
-
-    /// <summary>Whether a store is connected and, while it leads a group, answers queries of others.</summary>
-    public bool AnswersQueries(StoreId store) =>
-        _peers.TryGetValue(store, out var peer) && peer is { IsConnected: true, Protocol: >= Handshake.QueryProtocol };
-
-    /// <summary>Whether a store is connected and, while it leads a group, takes runs of commands from others.</summary>
-    public bool TakesRuns(StoreId store) =>
-        _peers.TryGetValue(store, out var peer) && peer is { IsConnected: true, Protocol: >= Handshake.RunProtocol };
-
-    /// <summary>Whether a store is connected and can read a configuration with addresses.</summary>
-    public bool KnowsAddresses(StoreId store) =>
-        _peers.TryGetValue(store, out var peer)
-        && peer is { IsConnected: true, Protocol: >= Handshake.AddressProtocol };
 
     /// <summary>Whether a store is currently accepted, and its state.</summary>
     public bool Accepts(StoreId store, out PeerState state) => _peers.TryGetValue(store, out state);

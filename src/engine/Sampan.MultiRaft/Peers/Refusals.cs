@@ -19,16 +19,13 @@ internal static class Refusals
 
     /// <summary>No version of the protocol is common to both.</summary>
     public static string Protocol(Handshake self, Handshake other) =>
-        $"store {other.Store} uses {Versions(other)} of the peer protocol, store {self.Store} {Versions(self)}: run "
-        + "the same release on both";
+        $"store {other.Store} uses {Versions(other)} of the peer protocol, store {self.Store} {Versions(self)}: "
+        + (other.Protocol < self.ProtocolMin ? Handshake.UpgradeRemedy : "upgrade one release at a time");
 
-    /// <summary>A request needs features that the release of a member does not have.</summary>
-    public static string NeedsUpgrade(StoreId store) =>
-        $"store {store} runs an earlier release, which does not know this request: upgrade it first";
-
-    /// <summary>A store of an earlier release returns to a group that uses later features.</summary>
-    public static string TooOld(Handshake other) =>
-        $"store {other.Store} runs an earlier release, which does not know features that the cluster uses: upgrade it";
+    /// <summary>A store that asks for the members has no version of the protocol in common with this one.</summary>
+    public static string ProtocolOfNewcomer(Handshake self, Handshake question) =>
+        $"the new member uses {Versions(question)} of the peer protocol, store {self.Store} {Versions(self)}: start "
+        + "it with the release that the cluster runs";
 
     /// <summary>The handshake contains no store ID or no incarnation.</summary>
     public static string NotAMember(Handshake self) =>

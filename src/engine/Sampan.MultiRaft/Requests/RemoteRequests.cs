@@ -12,8 +12,8 @@ namespace Sampan.MultiRaft.Requests;
 /// its own callers; and executes those of other stores. Any thread.
 /// </summary>
 /// <remarks>
-/// They are queries to group 0, which no store has. So earlier releases refuse them, and none reaches a state machine
-/// that cannot read it. The transport loses them only with their stream, so each is answered or reported as lost.
+/// They are queries to group 0, which no store has. The transport loses them only with their stream, so each is
+/// answered or reported as lost.
 /// </remarks>
 internal sealed class RemoteRequests
 {
@@ -169,14 +169,12 @@ internal sealed class RemoteRequests
         request.Begin(isCommand ? RequestKind.ProposeThroughStore : RequestKind.ReadFromLeader, group, message);
         var token = request.Token;
         request.ObserveCancellation(cancellation);
-        if (!_store.Membership.View.AnswersQueries(store))
+        if (!_store.Membership.View.IsConnected(store))
         {
             request.Fail(
                 RaftErrorCode.Unavailable,
                 RequestOutcome.NotApplied,
-                _store.Membership.View.IsConnected(store)
-                    ? Refusals.NeedsUpgrade(store)
-                    : $"store {store} is not connected",
+                $"store {store} is not connected",
                 _store.Completions);
         }
         else if (_requests.TryAdd(request) is { } refusal)

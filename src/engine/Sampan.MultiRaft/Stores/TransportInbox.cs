@@ -62,10 +62,9 @@ internal sealed class TransportInbox : ITransportHandler
             return;
         }
 
-        if (message.Heartbeat is { } heartbeat)
+        if (message.Heartbeat is not null)
         {
-            // An earlier release with several workers sends a heartbeat for each, which speaks only for its groups.
-            foreach (var worker in heartbeat.Workers == 1 ? _mailboxes : [])
+            foreach (var worker in _mailboxes)
             {
                 worker.Receive(from, message, HeaderBytes);
             }
@@ -80,8 +79,7 @@ internal sealed class TransportInbox : ITransportHandler
         }
 
         if (message.Raft is { Kind: MessageKind.PreVoteResponse or MessageKind.VoteResponse } ballot
-            && !MayElect(from.Store) && ballot.Kind == MessageKind.VoteResponse
-            && _identity.Membership.View.AnswersQueries(from.Store))
+            && !MayElect(from.Store) && ballot.Kind == MessageKind.VoteResponse)
         {
             return;
         }

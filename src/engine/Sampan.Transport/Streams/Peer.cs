@@ -28,12 +28,6 @@ internal sealed class Peer
         _handler = handler;
     }
 
-    /// <summary>
-    /// Whether the store only accepts the hello of version 4, as far as this store knows. Only for the thread that
-    /// connects to it.
-    /// </summary>
-    public bool NeedsOldestHello { get; set; }
-
     /// <summary>Counts the traffic with the store.</summary>
     public TrafficCounter Counter { get; } = new();
 

@@ -28,7 +28,6 @@ internal sealed class PeerStream : IDisposable
     private readonly StreamWriter _writer;
     private readonly PartBuffer[] _parts = [new(), new(), new()];
     private readonly ByteChunks _kept = new();
-    private readonly Action<ByteWriter, StoreMessage> _encode;
 
     /// <summary>Creates a stream on a connected socket, or on TLS, which it then opens.</summary>
     public PeerStream(Socket socket, PeerTransportOptions options, TimeProvider time, TlsConnection? tls = null)
@@ -42,7 +41,6 @@ internal sealed class PeerStream : IDisposable
         KeepAlive(socket);
         _reader = new FrameReader(socket, time, tls);
         _writer = new StreamWriter(socket, options, tls);
-        _encode = (writer, message) => StoreMessageCodec.Write(writer, message, Protocol);
     }
 
     /// <summary>The address of the other side.</summary>
@@ -59,16 +57,6 @@ internal sealed class PeerStream : IDisposable
 
     /// <summary>The store that opened the connection, if this side has accepted its handshake.</summary>
     public StoreId? AcceptedStore { get; set; }
-
-    /// <summary>The protocol version of the messages. Set before the first one.</summary>
-    public uint Protocol { get; set; }
-
-    /// <summary>
-    /// Whether this side introduces itself with the hello of version 4, the only one that such a store accepts. Each
-    /// side adds its highest version to <see cref="FrameKind.Accept"/>, where version 4 ignores it, so two later stores
-    /// that meet in this way still use a later version.
-    /// </summary>
-    public bool UsesOldestHello { get; set; }
 
     /// <summary>Whether the store with the smaller ID opened the connection.</summary>
     public bool IsPreferred { get; set; }
@@ -116,9 +104,12 @@ internal sealed class PeerStream : IDisposable
             return Refuse($"expected store {wanted} at this address, but store {other.Store} answered");
         }
 
-        return Decide(handler, other, out _) is { } refusal ? Refuse(refusal)
-            : isNeeded() ? Agree(ref other)
-            : Refuse(string.Empty);
+        if (Decide(handler, other, out _) is { } refusal)
+        {
+            return Refuse(refusal);
+        }
+
+        return isNeeded() ? Agree() : Refuse(string.Empty);
     }
 
     /// <summary>
@@ -144,7 +135,13 @@ internal sealed class PeerStream : IDisposable
             return ReadReason();
         }
 
-        members = ReadHello();
+        var answer = ReadHello();
+        if (answer.Protocol < Handshake.OldestProtocol)
+        {
+            return $"it uses version {answer.Protocol} of the peer protocol: {Handshake.UpgradeRemedy}";
+        }
+
+        members = answer;
         return null;
     }
 
@@ -164,7 +161,6 @@ internal sealed class PeerStream : IDisposable
         }
 
         other = ReadHello();
-        UsesOldestHello = other.Protocol < Handshake.AddressProtocol;
         Handshake? shown = null;
         if ((heard(other.Store) ?? Decide(handler, other, out shown)) is { } refusal)
         {
@@ -178,7 +174,7 @@ internal sealed class PeerStream : IDisposable
 
         accepted(other.Store);
         SendHello(handler.Introduce(other.Store));
-        return Agree(ref other);
+        return Agree();
     }
 
     /// <summary>
@@ -192,7 +188,7 @@ internal sealed class PeerStream : IDisposable
             traffic,
             message.Group,
             message,
-            entries is null ? _encode : StoreMessageCodec.WriteHead,
+            entries is null ? StoreMessageCodec.Write : StoreMessageCodec.WriteHead,
             mayWait,
             out waits,
             entries);
@@ -291,7 +287,7 @@ internal sealed class PeerStream : IDisposable
 
     // Only the data of a message is kept. A slice of the received bytes would also keep everything around it (I-50).
     private StoreMessage Decode(ReadOnlyMemory<byte> bytes) =>
-        StoreMessageCodec.TryRead(bytes, _kept, out var message, Protocol)
+        StoreMessageCodec.TryRead(bytes, _kept, out var message)
             ? message
             : throw new InvalidDataException("an invalid message");
 
@@ -337,8 +333,7 @@ internal sealed class PeerStream : IDisposable
     {
         var writer = new ByteWriter();
         writer.UInt64(Magic);
-        HandshakeCodec.WriteHello(
-            writer, UsesOldestHello ? handshake with { Protocol = Handshake.OldestProtocol } : handshake);
+        HandshakeCodec.WriteHello(writer, handshake);
         Send(FrameKind.Hello, writer.Written);
     }
 
@@ -370,11 +365,9 @@ internal sealed class PeerStream : IDisposable
         return reason;
     }
 
-    private string? Agree(ref Handshake other)
+    private string? Agree()
     {
-        Span<byte> highest = stackalloc byte[sizeof(uint)];
-        BinaryPrimitives.WriteUInt32LittleEndian(highest, Handshake.NewestProtocol);
-        Send(FrameKind.Accept, highest);
+        Send(FrameKind.Accept, []);
         // The other side may not have decided yet.
         if (!_reader.TryRead(HelloBytesMax, _options.HandshakeTimeout * 2))
         {
@@ -383,11 +376,6 @@ internal sealed class PeerStream : IDisposable
 
         if (_reader.Kind == FrameKind.Accept)
         {
-            if (BinaryPrimitives.TryReadUInt32LittleEndian(_reader.Payload.Span, out var theirs))
-            {
-                other = other with { Protocol = Math.Max(other.Protocol, theirs) };
-            }
-
             _reader.UseLargeReads();
             _tls?.EndHandshake();
             return null;

@@ -8,7 +8,7 @@ namespace Sampan.Transport.Wire;
 
 /// <summary>
 /// The encoding of a <see cref="Handshake"/>. A later version that still supports this one keeps its fields and appends
-/// its own. Version 4 has neither a lowest version nor addresses, and refuses the hello of any other version.
+/// its own.
 /// </summary>
 internal static class HandshakeCodec
 {
@@ -19,11 +19,8 @@ internal static class HandshakeCodec
     public static void WriteHello(ByteWriter writer, Handshake hello)
     {
         Write(writer, hello);
-        if (hello.Protocol >= Handshake.ExpectationProtocol)
-        {
-            var (store, group, proof) = hello.Expected;
-            writer.UInt64(store.Value, group.Value, proof, hello.SecondProcess.Value);
-        }
+        var (store, group, proof) = hello.Expected;
+        writer.UInt64(store.Value, group.Value, proof, hello.SecondProcess.Value);
     }
 
     /// <summary>Writes a handshake.</summary>
@@ -32,12 +29,7 @@ internal static class HandshakeCodec
         writer.UInt32(handshake.Protocol);
         writer.UInt64(handshake.ClusterId);
         writer.UInt64(handshake.Store.Value);
-        var hasAddresses = handshake.Protocol >= Handshake.AddressProtocol;
-        if (hasAddresses)
-        {
-            writer.UInt32(handshake.ProtocolMin);
-        }
-
+        writer.UInt32(handshake.ProtocolMin);
         writer.Incarnation(handshake.Incarnation);
         writer.UInt64(handshake.Boot.Value);
         writer.UInt64(handshake.RecoveryGeneration);
@@ -45,14 +37,6 @@ internal static class HandshakeCodec
         writer.Incarnation(handshake.RecoveredBy);
         writer.Byte(handshake.HoldsNothing ? (byte)1 : (byte)0);
         writer.UInt64(handshake.Acquaintance);
-        if (hasAddresses)
-        {
-            WriteAddresses(writer, handshake);
-        }
-    }
-
-    private static void WriteAddresses(ByteWriter writer, Handshake handshake)
-    {
         WriteAddress(writer, handshake.Address);
         var contacts = Math.Min(handshake.Contacts.Count, ContactsMax);
         writer.Byte((byte)contacts);
@@ -65,24 +49,18 @@ internal static class HandshakeCodec
     }
 
     /// <summary>Reads a handshake. The reader's state shows whether it is valid.</summary>
-    public static Handshake Read(ref ByteReader reader)
+    public static Handshake Read(ref ByteReader reader) => ReadHead(ref reader) with
     {
-        var head = ReadHead(ref reader);
-        var hasAddresses = head.Protocol >= Handshake.AddressProtocol;
-        return head with
-        {
-            ProtocolMin = hasAddresses ? reader.UInt32() : head.Protocol,
-            Incarnation = reader.Incarnation(),
-            Boot = new BootId(reader.UInt64()),
-            RecoveryGeneration = reader.UInt64(),
-            RecordedReceiver = reader.Incarnation(),
-            RecoveredBy = reader.Incarnation(),
-            HoldsNothing = reader.Byte(highest: 1) == 1,
-            Acquaintance = reader.UInt64(),
-            Address = hasAddresses ? ReadAddress(ref reader) : null,
-            Contacts = hasAddresses ? ReadContacts(ref reader) : [],
-        };
-    }
+        Incarnation = reader.Incarnation(),
+        Boot = new BootId(reader.UInt64()),
+        RecoveryGeneration = reader.UInt64(),
+        RecordedReceiver = reader.Incarnation(),
+        RecoveredBy = reader.Incarnation(),
+        HoldsNothing = reader.Byte(highest: 1) == 1,
+        Acquaintance = reader.UInt64(),
+        Address = ReadAddress(ref reader),
+        Contacts = ReadContacts(ref reader),
+    };
 
     /// <summary>
     /// Reads a hello. If there is no common version, only the first fields are read, which is enough to refuse it with
@@ -92,23 +70,16 @@ internal static class HandshakeCodec
     {
         var rest = reader;
         handshake = ReadHead(ref rest);
-        var lowest = handshake.Protocol < Handshake.AddressProtocol ? handshake.Protocol : rest.UInt32();
-        if (handshake.Protocol < Handshake.OldestProtocol || lowest > Handshake.NewestProtocol)
+        if (handshake.Protocol < Handshake.OldestProtocol || handshake.ProtocolMin > Handshake.NewestProtocol)
         {
-            handshake = handshake with { ProtocolMin = lowest };
             return !rest.IsDamaged;
         }
 
-        handshake = Read(ref reader);
-        if (handshake.Protocol >= Handshake.ExpectationProtocol)
+        handshake = Read(ref reader) with
         {
-            handshake = handshake with
-            {
-                Expected = new(new StoreId(reader.UInt64()), new GroupId(reader.UInt64()), reader.UInt64()),
-                SecondProcess = new BootId(reader.UInt64()),
-            };
-        }
-
+            Expected = new(new StoreId(reader.UInt64()), new GroupId(reader.UInt64()), reader.UInt64()),
+            SecondProcess = new BootId(reader.UInt64()),
+        };
         return handshake.Protocol > Handshake.NewestProtocol ? !reader.IsDamaged : reader.IsComplete;
     }
 
@@ -117,6 +88,7 @@ internal static class HandshakeCodec
         Protocol = reader.UInt32(),
         ClusterId = reader.UInt64(),
         Store = new StoreId(reader.UInt64()),
+        ProtocolMin = reader.UInt32(),
         Incarnation = default,
         Boot = default,
         RecoveryGeneration = 0,

@@ -11,10 +11,8 @@ namespace Sampan.Transport.Wire;
 /// </summary>
 internal static class StoreMessageCodec
 {
-    /// <summary>
-    /// Writes a message for a store that uses this version of the protocol; without one, for the newest version.
-    /// </summary>
-    public static void Write(ByteWriter writer, StoreMessage message, uint protocol = uint.MaxValue)
+    /// <summary>Writes a message.</summary>
+    public static void Write(ByteWriter writer, StoreMessage message)
     {
         writer.Byte((byte)message.Kind);
         switch (message)
@@ -23,23 +21,18 @@ internal static class StoreMessageCodec
                 RaftMessageCodec.Write(writer, raft);
                 break;
             case { Forward: { } forward }:
-                WriteForward(writer, forward, hasTerm: protocol >= Handshake.AddressProtocol);
+                WriteForward(writer, forward);
                 break;
             case { Snapshot: { } snapshot }:
                 WriteSnapshot(writer, snapshot);
                 break;
             case { Introduction: { } handshake }:
-                HandshakeCodec.Write(
-                    writer, protocol < Handshake.AddressProtocol ? handshake with { Protocol = protocol } : handshake);
-                if (protocol >= Handshake.CommandProtocol)
-                {
-                    CommandNamesCodec.Write(writer, handshake.Commands);
-                }
-
+                HandshakeCodec.Write(writer, handshake);
+                CommandNamesCodec.Write(writer, handshake.Commands);
                 break;
             case { Heartbeat: { } heartbeat }:
-                writer.Byte(heartbeat.Worker);
-                writer.Byte(heartbeat.Workers);
+                writer.Byte(0);
+                writer.Byte(1);
                 writer.Int64(heartbeat.Stamp.Ticks);
                 writer.Int64(heartbeat.Echo.Ticks);
                 writer.UInt64(heartbeat.StoppedLeaders);
@@ -60,13 +53,10 @@ internal static class StoreMessageCodec
     /// <summary>
     /// Reads a message, which must use all of <paramref name="bytes"/>. Its data is copied to <paramref name="kept"/>;
     /// if this is null, the message keeps slices of the bytes. Returns false for everything that <see cref="Write"/>
-    /// would not write for the same version.
+    /// would not write.
     /// </summary>
     public static bool TryRead(
-        ReadOnlyMemory<byte> bytes,
-        ByteChunks? kept,
-        [NotNullWhen(true)] out StoreMessage? message,
-        uint protocol = uint.MaxValue)
+        ReadOnlyMemory<byte> bytes, ByteChunks? kept, [NotNullWhen(true)] out StoreMessage? message)
     {
         message = null;
         var reader = new ByteReader(bytes, kept);
@@ -79,24 +69,15 @@ internal static class StoreMessageCodec
             case StoreMessageKind.Forward or StoreMessageKind.ForwardAnswer:
             case StoreMessageKind.Control or StoreMessageKind.ControlAnswer:
             case StoreMessageKind.Query or StoreMessageKind.QueryAnswer:
-                message = StoreMessage.Of(ReadForward(ref reader, kind, protocol >= Handshake.AddressProtocol));
-                break;
-            case StoreMessageKind.ForwardRun or StoreMessageKind.RunRefusal when protocol >= Handshake.RunProtocol:
-                message = StoreMessage.Of(ReadForward(ref reader, kind, hasTerm: true));
+            case StoreMessageKind.ForwardRun or StoreMessageKind.RunRefusal:
+                message = StoreMessage.Of(ReadForward(ref reader, kind));
                 break;
             case StoreMessageKind.Snapshot when TryReadSnapshot(ref reader, out var snapshot):
-                if (snapshot.Kind == SnapshotFrameKind.Request && protocol < Handshake.AttachedProtocol)
-                {
-                    return false;
-                }
-
                 message = StoreMessage.Of(snapshot);
                 break;
             case StoreMessageKind.Introduction:
                 var facts = HandshakeCodec.Read(ref reader);
-                message = StoreMessage.Of(protocol < Handshake.CommandProtocol
-                    ? facts
-                    : facts with { Commands = CommandNamesCodec.Read(ref reader) });
+                message = StoreMessage.Of(facts with { Commands = CommandNamesCodec.Read(ref reader) });
                 break;
             case StoreMessageKind.Heartbeat:
                 message = StoreMessage.Of(ReadHeartbeat(ref reader));
@@ -110,23 +91,20 @@ internal static class StoreMessageCodec
 
     private static StoreHeartbeat ReadHeartbeat(ref ByteReader reader)
     {
-        var heartbeat = new StoreHeartbeat
-        {
-            Worker = reader.Byte(),
-            Workers = reader.Byte(),
-            Stamp = new Instant(reader.Natural()),
-            Echo = new Instant(reader.Natural()),
-            StoppedLeaders = reader.UInt64(),
-        };
-        if (heartbeat.Worker >= heartbeat.Workers)
+        if (reader.Byte() != 0 || reader.Byte() != 1)
         {
             reader.Fail();
         }
 
-        return heartbeat;
+        return new StoreHeartbeat
+        {
+            Stamp = new Instant(reader.Natural()),
+            Echo = new Instant(reader.Natural()),
+            StoppedLeaders = reader.UInt64(),
+        };
     }
 
-    private static void WriteForward(ByteWriter writer, ForwardedProposal forward, bool hasTerm)
+    private static void WriteForward(ByteWriter writer, ForwardedProposal forward)
     {
         writer.UInt64(forward.Group.Value);
         writer.UInt64(forward.Replica.Value);
@@ -162,16 +140,12 @@ internal static class StoreMessageCodec
         }
         else
         {
-            if (hasTerm)
-            {
-                writer.UInt64(forward.Term);
-            }
-
+            writer.UInt64(forward.Term);
             writer.Bytes(forward.Command.Span);
         }
     }
 
-    private static ForwardedProposal ReadForward(ref ByteReader reader, StoreMessageKind kind, bool hasTerm)
+    private static ForwardedProposal ReadForward(ref ByteReader reader, StoreMessageKind kind)
     {
         var isAnswer = kind == StoreMessageKind.ForwardAnswer;
         var isProposal = kind == StoreMessageKind.Forward;
@@ -186,7 +160,7 @@ internal static class StoreMessageCodec
             Accepted = isAnswer ? reader.LogId() : default,
             Refused = isAnswer || isBlame ? (RaftErrorCode)reader.Byte((byte)RaftErrorCode.NotLeader) : default,
             RefusedCommand = isBlame ? reader.Count(CommandRun.CommandsMax - 1) : null,
-            Term = (isProposal || isRun) && hasTerm ? reader.UInt64() : 0,
+            Term = isProposal || isRun ? reader.UInt64() : 0,
             Command = isProposal ? reader.Data() : default,
             Run = isRun ? ReadRun(ref reader) : null,
             Control = kind == StoreMessageKind.Control ? ControlCodec.Read(ref reader)

@@ -13,13 +13,12 @@ namespace Sampan.Etcd.Users;
 /// Several members can make the same calls at the same time. One call at a time.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class UserSetup(UserDirectory users, GroupClient etcd, EtcdServiceOptions options, AuditLog audit)
+public sealed class UserSetup(UserDirectory users, GroupClient etcd, AuditLog audit)
     : IDisposable
 {
     private static readonly Caller _root = new(AuthState.Root, Caller.ByCertificate);
 
     private readonly PasswordChecks _passwords = new();
-    private readonly EarlierReleases _earlier = new(etcd, options);
 
     /// <summary>Adds a user, or changes its password. A user of certificates, which has no password, stays.</summary>
     public async Task SetPasswordAsync(string name, string password, CancellationToken cancellation)
@@ -93,7 +92,6 @@ public sealed class UserSetup(UserDirectory users, GroupClient etcd, EtcdService
     // A change fails if another member was faster. The next call then finds what is still missing.
     private async Task ChangeAsync(AuthChangeKind kind, byte[] message, string done, CancellationToken cancellation)
     {
-        await _earlier.ExcludeBeforeAsync(EtcdCommandKind.AuthChange, cancellation).ConfigureAwait(false);
         var command = _root.Wrap(
             (byte)EtcdCommandKind.ByCaller, EtcdCodec.Encode(EtcdCommandKind.AuthChange, [(byte)kind, .. message]));
         var applied = await etcd.ProposeAsync(command, cancellation).ConfigureAwait(false);

@@ -44,16 +44,10 @@ internal sealed class GroupFounding
     /// </summary>
     /// <remarks>
     /// A late or repeated record changes nothing: it has an ID of its own, so the record with the first voters remains,
-    /// and the leader decides only on groups without that one. The oldest release does not say which groups it has, so
-    /// it is excluded first if <paramref name="excluding"/> is given.
+    /// and the leader decides only on groups without that one.
     /// </remarks>
     public static async Task DemandAsync(
-        IGroupDirectory groups,
-        GroupClient etcd,
-        GroupId group,
-        EtcdServiceOptions? excluding,
-        OperatorText text,
-        CancellationToken cancellation)
+        IGroupDirectory groups, GroupClient etcd, GroupId group, OperatorText text, CancellationToken cancellation)
     {
         if (groups.TryGet(group, out _))
         {
@@ -80,14 +74,9 @@ internal sealed class GroupFounding
 
         try
         {
-            if (excluding is not null)
-            {
-                await new EarlierReleases(etcd, excluding).ExcludeAsync(cancellation).ConfigureAwait(false);
-            }
-
             await etcd.ProposeRepeatedlyAsync(GroupRecord.EncodeDemand(group), cancellation).ConfigureAwait(false);
         }
-        catch (RaftException failure) when (failure.Code is RaftErrorCode.UnknownCommand or RaftErrorCode.InvalidChange)
+        catch (RaftException failure) when (failure.Code is RaftErrorCode.UnknownCommand)
         {
             throw new RaftException(
                 RaftErrorCode.UnknownCommand,

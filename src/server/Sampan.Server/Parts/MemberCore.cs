@@ -153,6 +153,6 @@ internal sealed class MemberCore
                 + $"{string.Join(", ", silent)}. Start each member, or remove it.";
     }
 
-    private Task DemandAsync(GroupId group, CancellationToken cancellation) => GroupFounding.DemandAsync(
-        Host.Groups, CreateEtcdClient(), group, group == CatalogAccess.Id ? Services : null, Text, cancellation);
+    private Task DemandAsync(GroupId group, CancellationToken cancellation) =>
+        GroupFounding.DemandAsync(Host.Groups, CreateEtcdClient(), group, Text, cancellation);
 }

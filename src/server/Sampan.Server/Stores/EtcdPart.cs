@@ -173,7 +173,6 @@ internal sealed class EtcdPart : ServerPart, IRecordObserver, IDisposable
     {
         ClusterId = options.ClusterId,
         MemberId = options.Self.Id,
-        Address = StoreSettings.AddressOf(options),
         PeerUrls = options.Members.ToDictionary(
             member => member.Id,
             IReadOnlyList<string> (member) => [ClusterMember.Text(member.PeerUrl)]),

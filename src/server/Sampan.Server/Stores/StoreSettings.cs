@@ -104,8 +104,6 @@ internal static class StoreSettings
 
     private static StoreOptions StoreOptionsOf(ServerOptions options, StoreEnvironment machine) => new()
     {
-        // Otherwise an upgrade could not be undone. The first change of the members adds them, and the first lease.
-        RecordsAddresses = false,
         MemberList = EtcdGroup.Id,
         FoundsAlone = options.FoundsAlone,
 

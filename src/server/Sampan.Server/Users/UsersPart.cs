@@ -73,7 +73,7 @@ internal sealed class UsersPart(MemberCore member, EtcdPart etcd) : ServerPart, 
             return;
         }
 
-        _setup ??= new UserSetup(users, member.CreateEtcdClient(), etcd.Options, etcd.Audit);
+        _setup ??= new UserSetup(users, member.CreateEtcdClient(), etcd.Audit);
         foreach (var (name, password) in _passwords)
         {
             await _setup.SetPasswordAsync(name, password, stopping).ConfigureAwait(false);

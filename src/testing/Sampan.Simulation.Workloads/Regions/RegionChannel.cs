@@ -45,8 +45,7 @@ internal sealed class RegionChannel(SimulationWorld world, RegisterClients clien
     public ValueTask<ReadResult> ReadAsync(
         ReadOnlyMemory<byte> query, ReadConsistency consistency, CancellationToken cancellation)
     {
-        // An earlier release does not know these reads.
-        var isFromLeader = prng.Chance(1, 2) && world.Network.Releases is not { AreMixed: true };
+        var isFromLeader = prng.Chance(1, 2);
         return SendAsync(
             (store, answer) => clients.TryAsk(store, _group, query.ToArray(), isFromLeader, answer),
             static call => new ReadResult(call.Seen.Applied, call.Seen.Answer[RegisterCodec.PairBytes..], View: null));

@@ -151,7 +151,7 @@ internal sealed class ProgramCluster : ISagaCluster
     {
         var store = _world.Stores[_prng.NextBelow(_world.Stores.Count)];
 
-        // Each member answers a range itself. A leader of the earlier release would refuse a forwarded query.
+        // Each member answers a range itself.
         var isSent = isRead
             ? _clients.TryAsk(store, _group, request, isFromLeader: false, call => End(call, call.Seen.Answer))
             : _clients.TrySend(store, _group, request, term: null, call => End(call, call.Written.Result));

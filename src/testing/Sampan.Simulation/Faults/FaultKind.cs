@@ -302,12 +302,6 @@ public enum FaultKind
     /// <summary>A learner is added on a store that is stopped, as with etcd's API.</summary>
     StoppedStoreAdded = 136,
 
-    /// <summary>A store of an earlier release restarts with the present one.</summary>
-    StoreUpgraded = 137,
-
     /// <summary>The power of a store fails while its group is restored from a snapshot file.</summary>
     PowerLostInRestore = 139,
-
-    /// <summary>A store restarts with an earlier release.</summary>
-    StoreDowngraded = 138,
 }

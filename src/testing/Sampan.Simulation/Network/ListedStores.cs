@@ -12,13 +12,9 @@ internal sealed class ListedStores
 {
     private readonly HashSet<(StoreId By, StoreId Store)> _listed = [];
 
-    private readonly bool _areAll;
-
-    /// <summary>Draws the settings. All stores are in them if some cannot learn addresses.</summary>
-    public ListedStores(
-        IReadOnlyList<StoreId> stores, IReadOnlyCollection<Configuration> initial, bool areAll, Prng prng)
+    /// <summary>Draws the settings.</summary>
+    public ListedStores(IReadOnlyList<StoreId> stores, IReadOnlyCollection<Configuration> initial, Prng prng)
     {
-        _areAll = areAll;
         HaveAddresses = prng.Chance(3, 4);
         for (var i = 0; i < stores.Count; i++)
         {
@@ -42,5 +38,5 @@ internal sealed class ListedStores
     public static string AddressOf(StoreId store) => $"store-{store}:1";
 
     /// <summary>Whether a store is in the settings of another one.</summary>
-    public bool Contains(StoreId by, StoreId store) => _areAll || _listed.Contains((by, store));
+    public bool Contains(StoreId by, StoreId store) => _listed.Contains((by, store));
 }

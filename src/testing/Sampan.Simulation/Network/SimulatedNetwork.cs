@@ -66,9 +66,6 @@ internal sealed class SimulatedNetwork
     /// <summary>The stores in the settings of each store. Set before a store starts.</summary>
     public ListedStores? Listed { get; set; }
 
-    /// <summary>The releases of the stores. Set before a store starts.</summary>
-    public StoreReleases? Releases { get; set; }
-
     /// <summary>Whether a store is in the settings of another one.</summary>
     public bool IsListed(StoreId by, StoreId store) => by != store && Listed?.Contains(by, store) != false;
 

@@ -58,21 +58,6 @@ internal sealed class StorePair
             return;
         }
 
-        if (_network.Releases is { } releases)
-        {
-            if (releases.Translate(from.Store, to, message) is not { } translated)
-            {
-                return;
-            }
-
-            message = translated;
-            if (releases.IsUnreadable(to, message))
-            {
-                Break();
-                return;
-            }
-        }
-
         if (_network.DrawBreak(message))
         {
             Break();
@@ -209,13 +194,11 @@ internal sealed class StorePair
         }
 
         var handshake = new StreamHandshake(++_lastEpoch, first, second);
-        var fromFirst = Translate(first.Handler.Introduce(Second), Second);
-        var fromSecond = Translate(second.Handler.Introduce(First), First);
+        var fromFirst = first.Handler.Introduce(Second);
+        var fromSecond = second.Handler.Introduce(First);
         _isConnecting = true;
         _network.Plan(_network.DrawLatency(), () => Decide(handshake, fromFirst, fromSecond));
     }
-
-    private Handshake Translate(Handshake hello, StoreId to) => _network.Releases?.Translate(hello, to) ?? hello;
 
     private void Decide(StreamHandshake handshake, Handshake fromFirst, Handshake fromSecond)
     {

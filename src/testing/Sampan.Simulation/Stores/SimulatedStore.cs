@@ -93,11 +93,7 @@ internal sealed class SimulatedStore
     public void Start()
     {
         Invariant.Holds(_processRun is null && Refusal is null);
-        if (ProcessRun++ > 0)
-        {
-            _world.Network.Releases?.Restart(this);
-        }
-
+        ProcessRun++;
         _world.Trace.Add(Id, "starts", $"life {ProcessRun}");
         _hasFailedCalls = false;
         _files.Failing = CallFailing;

@@ -277,7 +277,6 @@ internal sealed class StoreLifecycle : IWorkerAlarm
         HeartbeatInterval = world.Options.ElectionTimeout / 6,
         HibernateAfter = world.Shape.HibernateAfter,
         ElectionRoundTrip = TimeSpan.FromMilliseconds(10),
-        RecordsAddresses = world.Network.Releases?.IsEarlier(owner.Id) != true,
         LeaseReads = world.Shape.LeaseReads && !(world.Shape.HasMixedSettings && owner.Id.Value % 2 == 1),
         AppendBytesMax = world.Shape.AppendBytesMax,
         InflightMessagesMax = world.Shape.InflightMessagesMax,

@@ -11,8 +11,8 @@ internal sealed class LoopNetwork
     private readonly HashSet<StoreId> _cut = [];
     private readonly HashSet<(StoreId From, StoreId To)> _muted = [];
 
-    /// <summary>Stores that only know version 4 of the protocol.</summary>
-    public HashSet<StoreId> Earlier { get; } = [];
+    /// <summary>Stores that neither tell nor learn which commands a program knows.</summary>
+    public HashSet<StoreId> WithoutCatalog { get; } = [];
 
     /// <summary>Creates the transport of a store.</summary>
     public LoopTransport Join(StoreId store, BootId boot)
@@ -108,11 +108,12 @@ internal sealed class LoopNetwork
             return;
         }
 
-        var isRead = !IsEarlier(from.Store, to) || message.ProtocolMin <= Handshake.OldestProtocol;
-        message = message.Introduction is { } facts && IsEarlier(from.Store, to)
-            ? StoreMessage.Of(facts with { Protocol = Handshake.OldestProtocol, Commands = [] })
-            : message;
-        var sent = !isRead ? null : Tap is null ? message : Tap(to, message);
+        if (message.Introduction is { } facts && WithoutCatalog.Overlaps([from.Store, to]))
+        {
+            message = StoreMessage.Of(facts with { Commands = [] });
+        }
+
+        var sent = Tap is null ? message : Tap(to, message);
         if (sent is not null)
         {
             _queue.Enqueue((from, to, sent));
@@ -196,12 +197,8 @@ internal sealed class LoopNetwork
     private void Introduce(LoopTransport from, LoopTransport to)
     {
         var hello = from.Handler!.Introduce(to.Store); // Both have started.
-        to.Handler?.Decide(
-            IsEarlier(from.Store, to.Store) ? hello with { Protocol = Handshake.OldestProtocol } : hello,
-            new Reply(from, to));
+        to.Handler?.Decide(hello, new Reply(from, to));
     }
-
-    private bool IsEarlier(StoreId one, StoreId other) => Earlier.Contains(one) || Earlier.Contains(other);
 
     private static StoreConnection ConnectionOf(LoopTransport transport) =>
         new(transport.Store, transport.Boot, transport.Boot.Value);

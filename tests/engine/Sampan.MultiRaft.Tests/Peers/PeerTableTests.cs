@@ -107,10 +107,6 @@ public sealed class PeerTableTests
         var other = _two.Table.View.Greet(_one.Id);
         Assert.Contains("cluster", Refusal(other with { ClusterId = 2 }), StringComparison.Ordinal);
         Assert.Contains(
-            "store 2 uses version 3 of the peer protocol, store 1 versions 4 to 11: run the same release",
-            Refusal(other with { Protocol = 3, ProtocolMin = 3 }),
-            StringComparison.Ordinal);
-        Assert.Contains(
             "versions 98 to 99", Refusal(other with { Protocol = 99, ProtocolMin = 98 }), StringComparison.Ordinal);
         Assert.Contains("no store", Refusal(other with { Store = default }), StringComparison.Ordinal);
         Assert.Contains("no store", Refusal(other with { Incarnation = default }), StringComparison.Ordinal);
@@ -119,21 +115,30 @@ public sealed class PeerTableTests
         Assert.Equal(0, _one.UnderWay);
     }
 
-    /// <summary>It could not read the configuration, and would skip commands that it does not know.</summary>
-    [Fact]
-    public void A_store_of_an_earlier_release_is_refused_once_the_group_has_addresses()
+    [Theory]
+    [InlineData(4u)]
+    [InlineData(9u)]
+    [InlineData(10u)]
+    public void A_store_that_is_older_than_the_last_release_is_told_the_way(uint protocol)
     {
-        var earlier = _two.Table.View.Greet(_one.Id) with { Protocol = 4, ProtocolMin = 4 };
-        var members = Bound(_one, _two, _three);
-        _one.Commit(_group, members);
-        var reply = new Reply();
-        _one.Table.Decide(earlier, reply);
-        Assert.True(reply.IsAccepted);
+        var hello = _two.Table.View.Greet(_one.Id) with { Protocol = protocol, ProtocolMin = 4 };
+        Assert.EndsWith(
+            "store 1 version 11: upgrade all members to Sampan 0.4 first, and run `sampan upgrade finish`",
+            Refusal(hello),
+            StringComparison.Ordinal);
+        Assert.EndsWith(
+            "start it with the release that the cluster runs",
+            Refusal(Handshake.MembersQuestion with { Protocol = protocol, ProtocolMin = 4 }),
+            StringComparison.Ordinal);
+    }
 
-        _one.Commit(
-            _group, Configuration.Of(members.Members.ToArray().Select(one => one with { Address = "host:1" }), []));
-        Assert.Contains("store 2 runs an earlier release", Refusal(earlier), StringComparison.Ordinal);
-        Assert.True(_one.Ask(_two).IsAccepted);
+    [Fact]
+    public void A_store_of_the_last_release_is_accepted()
+    {
+        _one.Commit(_group, Bound(_one, _two, _three));
+        var reply = new Reply();
+        _one.Table.Decide(_two.Table.View.Greet(_one.Id) with { Protocol = 11, ProtocolMin = 4 }, reply);
+        Assert.True(reply.IsAccepted);
     }
 
     /// <summary>A16: a store that lost its disk does not return as its former self.</summary>

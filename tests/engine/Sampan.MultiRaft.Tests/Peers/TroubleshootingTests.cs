@@ -21,12 +21,12 @@ public sealed class TroubleshootingTests
     }
 
     [Fact]
-    public void Another_release_is_refused_until_all_members_run_the_same()
+    public void An_outdated_release_is_refused_until_it_is_upgraded()
     {
         var other = _two.Table.View.Greet(_one.Id);
         var reply = new Reply();
         _one.Table.Decide(other with { Protocol = 1, ProtocolMin = 1 }, reply);
-        TroubleshootingPage.Explains("uses version", "run the same release on all members", reply.Reason);
+        TroubleshootingPage.Explains("uses version", "upgrade all members to version 0.4 first", reply.Reason);
         Assert.True(_one.Meet(_two));
     }
 

@@ -154,16 +154,11 @@ internal sealed class FakeGroup : IRaftGroup
     /// <summary>The number of queries for the leader.</summary>
     public int LeaderReads { get; private set; }
 
-    /// <summary>Whether the leader runs a release without such queries.</summary>
-    public bool IsLeaderEarlier { get; set; }
-
     /// <inheritdoc/>
     public ValueTask<ReadResult> ReadFromLeaderAsync(ReadOnlyMemory<byte> query, CancellationToken cancellation)
     {
         LeaderReads++;
-        return IsLeaderEarlier
-            ? throw new RaftException(RaftErrorCode.InvalidRequest, RequestOutcome.NotApplied, "an earlier release")
-            : ReadAsync(query, ReadConsistency.Linearizable, cancellation);
+        return ReadAsync(query, ReadConsistency.Linearizable, cancellation);
     }
 
     /// <inheritdoc/>

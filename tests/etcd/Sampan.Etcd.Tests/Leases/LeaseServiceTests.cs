@@ -73,18 +73,14 @@ public sealed class LeaseServiceTests
         Assert.Equal(1, _services.Group.LeaderReads - requests);
     }
 
-    [Theory]
-    [InlineData(false, 0)]
-    [InlineData(true, 1)]
-    public async Task A_keep_alive_needs_the_log_only_while_the_leader_runs_an_earlier_release(
-        bool isEarlier, int proposals)
+    [Fact]
+    public async Task A_keep_alive_needs_no_entry_in_the_log()
     {
         await GrantAsync(5, 60);
-        _services.Group.IsLeaderEarlier = isEarlier;
         _services.Advance(TimeSpan.FromSeconds(20));
         var before = _services.Group.Proposals;
         Assert.Equal(60, Assert.Single(await KeepAliveAsync(5)).TTL);
-        Assert.Equal(proposals, _services.Group.Proposals - before);
+        Assert.Equal(before, _services.Group.Proposals);
         Assert.Equal(60, (await TimeToLiveAsync(5)).TTL);
     }
 
