@@ -10,7 +10,7 @@ using Sampan.Protocol.Etcd;
 namespace Sampan.Cli;
 
 /// <summary>Calls the API of a store, or of any other etcd v3 server.</summary>
-public static class GrpcClient
+internal static class GrpcClient
 {
     /// <summary>
     /// A channel over one HTTP/2 connection. It connects with the first call, and again with the next call after the

@@ -2,17 +2,9 @@ using Sampan.TestSupport.Processes;
 
 namespace Sampan.Compatibility.Tests;
 
-/// <summary>Purpose: programs and data of earlier versions work with this one (<c>tests/compatibility</c>).</summary>
+/// <summary>Purpose: this version opens the data of earlier ones (<c>tests/compatibility</c>).</summary>
 public sealed class CompatibilityTests
 {
-    [Fact]
-    public async Task Program_of_12b7fcc_works_unchanged()
-    {
-        var (exitCode, output) = await PrivateNetwork.RunAsync("Counter");
-        Assert.True(exitCode == 0, output);
-        Assert.Contains("the counter of 12b7fcc works", output, StringComparison.Ordinal);
-    }
-
     [Theory]
     [InlineData("data-12b7fcc")]
     [InlineData("data-leases")]

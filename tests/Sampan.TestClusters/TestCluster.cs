@@ -10,7 +10,7 @@ public sealed class TestCluster : IAsyncDisposable
 
     public IReadOnlyList<TestStore> Stores { get; }
 
-    public static Task<TestCluster> StartAsync(
+    internal static Task<TestCluster> StartAsync(
         IReadOnlyList<ServerOptions> options, SslClientAuthenticationOptions? tls = null) =>
         StartAsync([.. options.Select(each => new TestStore(each, tls: tls))]);
 

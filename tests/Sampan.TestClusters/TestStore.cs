@@ -19,7 +19,7 @@ public sealed class TestStore : IAsyncDisposable
 {
     private readonly ILoggerFactory _logs;
 
-    public TestStore(
+    internal TestStore(
         ServerOptions options,
         IFileSystem? files = null,
         IReadOnlyList<HostedGroup>? moreGroups = null,
@@ -37,9 +37,9 @@ public sealed class TestStore : IAsyncDisposable
         };
     }
 
-    public ServerOptions Options { get; }
+    internal ServerOptions Options { get; }
 
-    public StoreServer Server { get; }
+    internal StoreServer Server { get; }
 
     public LogLines Lines { get; } = new();
 
@@ -50,7 +50,7 @@ public sealed class TestStore : IAsyncDisposable
     /// <summary>
     /// Returns the options of stores that form a cluster. They use free ports, and each has a directory in the folder.
     /// </summary>
-    public static ServerOptions[] OptionsOf(int stores, string folder, params (string Name, string Value)[] more)
+    internal static ServerOptions[] OptionsOf(int stores, string folder, params (string Name, string Value)[] more)
     {
         var ports = Ports.Take(2 * stores);
         var cluster = string.Join(
@@ -66,7 +66,7 @@ public sealed class TestStore : IAsyncDisposable
         ];
     }
 
-    public static ServerOptions From(params (string Name, string Value)[] flags) => ServerOptions.From(Settings.Gather(
+    internal static ServerOptions From(params (string Name, string Value)[] flags) => ServerOptions.From(Settings.Gather(
         flags.ToDictionary(flag => flag.Name, flag => flag.Value, StringComparer.Ordinal),
         new Dictionary<string, string>(StringComparer.Ordinal),
         filePath: null)) with

@@ -53,7 +53,7 @@ public sealed class TlsFiles : IDisposable
     }
 
     /// <summary>Returns the options of stores that use TLS everywhere, with new certificates.</summary>
-    public ServerOptions[] OptionsOf(int stores, params (string Name, string Value)[] more)
+    internal ServerOptions[] OptionsOf(int stores, params (string Name, string Value)[] more)
     {
         var ports = Ports.Take(2 * stores);
         var cluster = string.Join(',', Enumerable.Range(0, stores)
@@ -70,7 +70,7 @@ public sealed class TlsFiles : IDisposable
     }
 
     /// <summary>Returns the options that the same store has without TLS.</summary>
-    public static ServerOptions WithoutTls(ServerOptions options)
+    internal static ServerOptions WithoutTls(ServerOptions options)
     {
         return TestStore.From(
             ("name", options.Name), ("data-dir", options.DataPath),

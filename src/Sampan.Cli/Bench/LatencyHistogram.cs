@@ -3,7 +3,7 @@ using System.Numerics;
 namespace Sampan.Cli.Bench;
 
 /// <summary>Counts durations in buckets whose width is at most 1/32 of their value. Not thread-safe.</summary>
-public sealed class LatencyHistogram
+internal sealed class LatencyHistogram
 {
     private const int SubBits = 5;
     private readonly long[] _counts = new long[64 << SubBits];

@@ -8,7 +8,7 @@ namespace Sampan.Cli.Bench;
 /// Runs clients against any etcd v3 endpoints. Each client waits for a response before it sends the next request. Run
 /// once, by one caller.
 /// </summary>
-public sealed class Load : IDisposable
+internal sealed class Load : IDisposable
 {
     private const int FillKeysMax = 100;
 

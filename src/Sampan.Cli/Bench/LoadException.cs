@@ -1,7 +1,7 @@
 namespace Sampan.Cli.Bench;
 
 /// <summary>A load cannot run. The message names the option or the endpoint that causes it.</summary>
-public sealed class LoadException : Exception
+internal sealed class LoadException : Exception
 {
     /// <summary>An exception without a message.</summary>
     public LoadException()

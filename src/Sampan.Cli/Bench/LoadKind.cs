@@ -1,7 +1,7 @@
 namespace Sampan.Cli.Bench;
 
 /// <summary>The requests that clients send.</summary>
-public enum LoadKind
+internal enum LoadKind
 {
     /// <summary>Put random keys.</summary>
     Put = 0,

@@ -4,7 +4,7 @@ using System.Net.Security;
 namespace Sampan.Cli.Bench;
 
 /// <summary>The options of a load.</summary>
-public sealed record LoadOptions
+internal sealed record LoadOptions
 {
     // A timer cannot wait for 50 days or more.
     private static readonly TimeSpan _durationMax = TimeSpan.FromSeconds(2_592_000);

@@ -3,7 +3,7 @@ using System.Globalization;
 namespace Sampan.Cli.Bench;
 
 /// <summary>The results of a load. Latencies are in milliseconds.</summary>
-public sealed record LoadReport
+internal sealed record LoadReport
 {
     /// <summary>The number of successful requests.</summary>
     public required long Succeeded { get; init; }

@@ -1,5 +1,3 @@
-using System.ComponentModel;
-
 namespace Sampan.Base;
 
 /// <summary>
@@ -7,8 +5,7 @@ namespace Sampan.Base;
 /// garbage-collected and never reused, because a use after return would corrupt data. A slice saves the header of an
 /// array, and no array is so large that its collection is expensive. Used by one thread at a time.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class ByteChunks
+internal sealed class ByteChunks
 {
     private const int ChunkBytes = 64 * 1024;
 

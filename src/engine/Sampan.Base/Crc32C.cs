@@ -1,5 +1,4 @@
 using System.Buffers.Binary;
-using System.ComponentModel;
 using System.Numerics;
 
 namespace Sampan.Base;
@@ -8,8 +7,7 @@ namespace Sampan.Base;
 /// CRC-32C (Castagnoli; RFC 3720, B.4): reflected, with all bits set as initial value and final XOR. Uses the
 /// processor's instruction if it has one, and a table otherwise. Both give the same results.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class Crc32C
+internal static class Crc32C
 {
     private const uint Polynomial = 0x82F63B78;
 

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using System.Diagnostics.CodeAnalysis;
 using System.Runtime.CompilerServices;
 
@@ -7,8 +6,7 @@ namespace Sampan.Base;
 /// <summary>
 /// Assertions that are also checked in production. An impossible state stops the store and is never repaired.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class Invariant
+internal static class Invariant
 {
     /// <summary>Throws <see cref="InvariantViolationException"/> unless <paramref name="condition"/> holds.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]

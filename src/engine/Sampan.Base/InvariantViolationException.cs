@@ -1,13 +1,10 @@
-using System.ComponentModel;
-
 namespace Sampan.Base;
 
 /// <summary>
 /// The store is in a state that must not exist. No code continues after this exception: the store stops, so that it
 /// cannot give wrong answers.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class InvariantViolationException : Exception
+internal sealed class InvariantViolationException : Exception
 {
     /// <summary>Creates an exception without a message.</summary>
     public InvariantViolationException()

@@ -1,13 +1,10 @@
-using System.ComponentModel;
-
 namespace Sampan.Base;
 
 /// <summary>
 /// The keys from <see cref="Start"/> (inclusive) to <see cref="End"/> (exclusive), in the order of unsigned bytes. The
 /// bytes must not change after the range was created.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct KeyRange
+internal readonly record struct KeyRange
 {
     private KeyRange(ReadOnlyMemory<byte> start, ReadOnlyMemory<byte> end, bool isUnbounded)
     {

@@ -1,11 +1,9 @@
-using System.ComponentModel;
 using System.Globalization;
 
 namespace Sampan.Base;
 
 /// <summary>Parses the durations and sizes of all settings, options and headers. Callers check the range.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class Quantities
+internal static class Quantities
 {
     /// <summary>
     /// Parses a duration such as <c>500ms</c>, <c>1.5s</c>, <c>1d12h</c> or <c>00:00:05</c>; null if the text is none.

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using Sampan.Base;
 
 namespace Sampan.Engine;
@@ -9,8 +8,7 @@ namespace Sampan.Engine;
 /// most once per view. Keys that are added in ascending order fill nodes to three quarters. Get and put take O(log n),
 /// and a get allocates nothing. Not thread-safe, but its views are.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class BTreeEngine : IKvReader, IBTreeSource
+internal sealed class BTreeEngine : IKvReader, IBTreeSource
 {
     private readonly LiveViews _live = new();
     private readonly ValueBlocks _blocks;

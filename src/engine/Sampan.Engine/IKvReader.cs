@@ -1,11 +1,9 @@
-using System.ComponentModel;
 using Sampan.Base;
 
 namespace Sampan.Engine;
 
 /// <summary>Reads an ordered map of byte strings. Keys are compared as unsigned bytes.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface IKvReader
+internal interface IKvReader
 {
     /// <summary>The number of keys.</summary>
     long Count { get; }

@@ -1,12 +1,9 @@
-using System.ComponentModel;
-
 namespace Sampan.Engine;
 
 /// <summary>
 /// The contents of an engine at one point in time. Immutable; any number of threads can read it, each with its own
 /// cursors. Dispose it once when it is no longer in use, because until then the engine copies what it changes.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface IKvView : IKvReader, IDisposable
+internal interface IKvView : IKvReader, IDisposable
 {
 }

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using Sampan.Base;
 
 namespace Sampan.Engine;
@@ -11,8 +10,7 @@ namespace Sampan.Engine;
 /// After a crash, the storage contains the effects of all batches up to one of them, which is the last one before the
 /// last <see cref="Flush"/> or a later one. So the caller writes into each batch how far it is in its log.
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface IRegionStorage
+internal interface IRegionStorage
 {
     /// <summary>Finds the value of a key.</summary>
     bool TryRead(ReadOnlySpan<byte> key, out ReadOnlyMemory<byte> value);

@@ -1,13 +1,10 @@
-using System.ComponentModel;
-
 namespace Sampan.Engine;
 
 /// <summary>
 /// Reads the keys of a range in ascending or descending order. <see cref="Key"/> and <see cref="Value"/> may be read
 /// only after <see cref="Next"/> has returned true. Not thread-safe.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface IStorageCursor : IDisposable
+internal interface IStorageCursor : IDisposable
 {
     /// <summary>The current key. Its bytes never change.</summary>
     ReadOnlyMemory<byte> Key { get; }

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using Sampan.Base;
 
 namespace Sampan.Engine;
@@ -7,8 +6,7 @@ namespace Sampan.Engine;
 /// The contents of an <see cref="IRegionStorage"/> at one point in time. Any thread may read it. Dispose it when it is
 /// no longer in use, because until then the storage keeps what was deleted.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface IStorageView : IDisposable
+internal interface IStorageView : IDisposable
 {
     /// <summary>Finds the value of a key.</summary>
     bool TryRead(ReadOnlySpan<byte> key, out ReadOnlyMemory<byte> value);

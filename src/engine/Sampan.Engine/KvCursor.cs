@@ -1,5 +1,3 @@
-using System.ComponentModel;
-
 namespace Sampan.Engine;
 
 /// <summary>
@@ -10,8 +8,7 @@ namespace Sampan.Engine;
 /// The stamp of a value is its first eight bytes as a little-endian number, or 0 if it is shorter. If stamps grow with
 /// every change, a cursor finds recent changes without a look at all others.
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public abstract class KvCursor
+internal abstract class KvCursor
 {
     /// <summary>Whether the cursor is on a key.</summary>
     public abstract bool IsOnKey { get; }

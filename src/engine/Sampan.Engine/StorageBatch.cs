@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using Sampan.Base;
 
 namespace Sampan.Engine;
@@ -8,8 +7,7 @@ namespace Sampan.Engine;
 /// The bytes are copied, except by <see cref="PutShared"/>, so the caller can build keys in the same memory again. Not
 /// thread-safe.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class StorageBatch
+internal sealed class StorageBatch
 {
     private readonly List<StorageChange> _changes = [];
 

@@ -1,10 +1,7 @@
-using System.ComponentModel;
-
 namespace Sampan.Engine;
 
 /// <summary>What a <see cref="StorageChange"/> does.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum StorageChangeKind
+internal enum StorageChangeKind
 {
     /// <summary>Sets the value of a key.</summary>
     Put = 0,

@@ -1,5 +1,4 @@
 using System.Buffers.Binary;
-using System.ComponentModel;
 using System.Runtime.InteropServices;
 using Sampan.Base;
 
@@ -15,8 +14,7 @@ namespace Sampan.Engine;
 /// readers do not access. A view keeps the table of blocks that it was created with. So the writer removes a block from
 /// a copy of the table, but adds one to the table itself, at a place to which no view refers.
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class ValueBlocks
+internal sealed class ValueBlocks
 {
     /// <summary>The size of the longest value that is stored in a block.</summary>
     internal const int ValueBytesMax = 512;

@@ -1,13 +1,10 @@
-using System.ComponentModel;
-
 namespace Sampan.Engine;
 
 /// <summary>
 /// Frees the memory of removed values. A block from which many were removed stays until the others have moved to new
 /// blocks. The trees are read leaf by leaf, so this can run in small steps, between other changes.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class ValueMoves
+internal sealed class ValueMoves
 {
     private readonly ValueBlocks _blocks;
     private readonly BTreeEngine[] _trees;

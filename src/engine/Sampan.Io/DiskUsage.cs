@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using System.Runtime.InteropServices;
 using Sampan.Io.Unix;
 using Sampan.Io.Windows;
@@ -8,9 +7,8 @@ namespace Sampan.Io;
 /// <summary>The size and the free space of a file system.</summary>
 /// <param name="TotalBytes">Its size.</param>
 /// <param name="FreeBytes">The space that this process can still use.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
 [StructLayout(LayoutKind.Auto)]
-public readonly record struct DiskUsage(long TotalBytes, long FreeBytes)
+internal readonly record struct DiskUsage(long TotalBytes, long FreeBytes)
 {
     /// <summary>Reads how many files a file system can hold and still create; null if that is unknown.</summary>
     public static (ulong Total, ulong Free)? ReadInodes(string folder)

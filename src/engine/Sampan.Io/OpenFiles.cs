@@ -1,12 +1,10 @@
-using System.ComponentModel;
 using System.Diagnostics;
 using Sampan.Io.Unix;
 
 namespace Sampan.Io;
 
 /// <summary>The open files of the process, including sockets, and their limit.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class OpenFiles
+internal static class OpenFiles
 {
     private const int LinuxResource = 7;
     private const int MacResource = 8;

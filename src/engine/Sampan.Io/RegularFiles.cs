@@ -1,11 +1,9 @@
-using System.ComponentModel;
 using Sampan.Io.Unix;
 
 namespace Sampan.Io;
 
 /// <summary>Checks paths that users name, before a file of the operating system is replaced.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class RegularFiles
+internal static class RegularFiles
 {
     /// <summary>
     /// Returns the path, or the final target if it is a symbolic link. The file need not exist. Throws a

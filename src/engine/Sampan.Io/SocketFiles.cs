@@ -1,12 +1,10 @@
-using System.ComponentModel;
 using System.Runtime.Versioning;
 using Sampan.Io.Unix;
 
 namespace Sampan.Io;
 
 /// <summary>Recognizes the file of a Unix socket, which .NET reports as an ordinary empty file.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class SocketFiles
+internal static class SocketFiles
 {
     /// <summary>Whether a path is a socket. A symbolic link to a socket is not.</summary>
     [SupportedOSPlatform("linux")]

@@ -1,12 +1,9 @@
-using System.ComponentModel;
-
 namespace Sampan.Io;
 
 /// <summary>
 /// A file system that measures the time of syncs: data syncs, which only the log uses, and those of all other files.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class TimedFileSystem : IFileSystem
+internal sealed class TimedFileSystem : IFileSystem
 {
     private readonly IFileSystem _files;
     private readonly Action<TimeSpan> _onSync;

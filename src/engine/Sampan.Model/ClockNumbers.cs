@@ -1,5 +1,3 @@
-using System.ComponentModel;
-
 namespace Sampan.Model;
 
 /// <summary>
@@ -9,8 +7,7 @@ namespace Sampan.Model;
 /// <remarks>
 /// Nothing is added to a correct time. Otherwise, a number would be ahead of the clock at the next restore.
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class ClockNumbers
+internal static class ClockNumbers
 {
     /// <summary>A term from this one on was derived from a clock: it is a time in the year 2001.</summary>
     public const ulong TermMin = 1_000_000_000_000;

@@ -1,5 +1,4 @@
 using System.Buffers.Binary;
-using System.ComponentModel;
 using System.Diagnostics.CodeAnalysis;
 using Sampan.Base;
 
@@ -19,8 +18,7 @@ namespace Sampan.Model;
 /// addresses and removed replicas keep their bytes.
 /// </para>
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class ConfigurationCodec
+internal static class ConfigurationCodec
 {
     /// <summary>
     /// The maximum size: in format 1 that of <see cref="Configuration.MembersMax"/> members, each of which is in at

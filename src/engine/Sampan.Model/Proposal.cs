@@ -1,10 +1,7 @@
-using System.ComponentModel;
-
 namespace Sampan.Model;
 
 /// <summary>
 /// A command that is not in the log yet. <paramref name="TimeTicks"/> is the proposer's wall clock (see
 /// <see cref="Entry.TimeTicks"/>). The core raises it if the log already has a later time.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct Proposal(ReadOnlyMemory<byte> Payload, long TimeTicks);
+internal readonly record struct Proposal(ReadOnlyMemory<byte> Payload, long TimeTicks);

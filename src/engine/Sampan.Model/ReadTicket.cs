@@ -1,10 +1,7 @@
-using System.ComponentModel;
-
 namespace Sampan.Model;
 
 /// <summary>
 /// Identifies a read: the term of the replica that created it, and a counter that never repeats in its process run
 /// (D2).
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct ReadTicket(ulong Term, ulong Counter);
+internal readonly record struct ReadTicket(ulong Term, ulong Counter);

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using System.Globalization;
 using System.Text;
 
@@ -8,8 +7,7 @@ namespace Sampan.Model;
 /// The address of a store for other stores: a host name or an IP address, and a port. Its text is <c>host:port</c>, and
 /// <c>[address]:port</c> for IPv6.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct StoreAddress(string Host, int Port)
+internal readonly record struct StoreAddress(string Host, int Port)
 {
     /// <summary>The maximum size of the text, as UTF-8.</summary>
     public const int BytesMax = 255;

@@ -1,5 +1,4 @@
 using System.Buffers.Binary;
-using System.ComponentModel;
 using Sampan.Base;
 using Sampan.Model;
 
@@ -10,8 +9,7 @@ namespace Sampan.MultiRaft.Abstractions;
 /// With the origin, the store that received the request finds it again when the entry is applied there, regardless of
 /// leader changes.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class CommandEnvelope
+internal static class CommandEnvelope
 {
     /// <summary>The size of the header before the command.</summary>
     public const int HeaderBytes = 24;

@@ -1,5 +1,3 @@
-using System.ComponentModel;
-
 namespace Sampan.MultiRaft.Abstractions;
 
 /// <summary>
@@ -7,8 +5,7 @@ namespace Sampan.MultiRaft.Abstractions;
 /// position, time and configuration that the compacted log no longer contains. It is neither sent nor installed. A
 /// snapshot without any file is a different one: it contains an empty state.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class DurableStateFile
+internal static class DurableStateFile
 {
     /// <summary>The name of its only file, which is empty.</summary>
     public const string Name = "sampan-durable-state";

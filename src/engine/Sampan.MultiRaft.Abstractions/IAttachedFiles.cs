@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using Sampan.Model;
 
 namespace Sampan.MultiRaft.Abstractions;
@@ -24,8 +23,7 @@ namespace Sampan.MultiRaft.Abstractions;
 /// other exception is a failure of the disk, and stops the store.
 /// </para>
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface IAttachedFiles
+internal interface IAttachedFiles
 {
     /// <summary>
     /// Whether the snapshots of a group can have attached files. The other methods are called only for such groups,

@@ -1,13 +1,10 @@
-using System.ComponentModel;
-
 namespace Sampan.MultiRaft.Abstractions;
 
 /// <summary>
 /// Completes the attached files of a snapshot that is being received (<see cref="IAttachedFiles"/>). If it is disposed
 /// before the end, the written bytes may stay for the next transfer.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface IAttachedSink : IDisposable
+internal interface IAttachedSink : IDisposable
 {
     /// <summary>
     /// Returns the next missing range, or null when all files are complete, checked and durable, with their directory.

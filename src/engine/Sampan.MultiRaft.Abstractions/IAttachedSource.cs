@@ -1,10 +1,7 @@
-using System.ComponentModel;
-
 namespace Sampan.MultiRaft.Abstractions;
 
 /// <summary>Reads the attached files of a snapshot that is being sent (<see cref="IAttachedFiles"/>).</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface IAttachedSource : IDisposable
+internal interface IAttachedSource : IDisposable
 {
     /// <summary>
     /// Fills <paramref name="into"/> with bytes of a file. The arguments come from another store, so the method throws

@@ -49,8 +49,7 @@ public interface IRaftGroup
 
     /// <summary>
     /// Reads the leader's state machine linearizably: for what only the leader knows, such as times. A follower
-    /// forwards the query to the leader, at most once. The answer must be a value. Fails with
-    /// <see cref="RaftErrorCode.InvalidRequest"/> if the leader runs an earlier release without such queries.
+    /// forwards the query to the leader, at most once. The answer must be a value.
     /// </summary>
     ValueTask<ReadResult> ReadFromLeaderAsync(ReadOnlyMemory<byte> query, CancellationToken cancellation) =>
         throw new NotSupportedException("this implementation of IRaftGroup cannot read from the leader");

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using Sampan.Model;
 
 namespace Sampan.MultiRaft.Abstractions;
@@ -8,8 +7,7 @@ namespace Sampan.MultiRaft.Abstractions;
 /// in the log. At start, snapshots without such a record are deleted. Used only by the snapshot worker, except for
 /// reading.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface ISnapshotStorage
+internal interface ISnapshotStorage
 {
     /// <summary>Starts a snapshot in a temporary directory.</summary>
     ISnapshotSink Create(GroupId group, SnapshotMeta meta);

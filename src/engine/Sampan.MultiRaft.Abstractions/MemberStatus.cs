@@ -9,7 +9,7 @@ namespace Sampan.MultiRaft.Abstractions;
 /// the asking store started.
 /// </param>
 /// <param name="Lag">
-/// The number of committed entries that the member has not applied. Null if it does not answer, has no running replica,
-/// or runs an earlier release.
+/// The number of committed entries that the member has not applied. Null if it does not answer, or has no running
+/// replica.
 /// </param>
 public sealed record MemberStatus(StoreId Store, TimeSpan? SinceContact, ulong? Lag);

@@ -1,12 +1,9 @@
-using System.ComponentModel;
-
 namespace Sampan.MultiRaft.Abstractions;
 
 /// <summary>
 /// Data on disk differs from what was written. The message names the file, the position and the affected groups.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class StorageDamagedException : Exception
+internal sealed class StorageDamagedException : Exception
 {
     /// <summary>Creates an exception without a message.</summary>
     public StorageDamagedException()

@@ -1,13 +1,10 @@
-using System.ComponentModel;
-
 namespace Sampan.MultiRaft.Abstractions;
 
 /// <summary>
 /// The disk has no space for a snapshot or for another segment of the log. The partly written data was deleted, and
 /// nothing else is affected.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class StorageFullException : Exception
+internal sealed class StorageFullException : Exception
 {
     /// <summary>Creates an exception without a message.</summary>
     public StorageFullException()

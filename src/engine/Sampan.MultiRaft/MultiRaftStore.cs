@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using System.Diagnostics.CodeAnalysis;
 using Sampan.Base;
 using Sampan.Model;
@@ -16,8 +15,7 @@ namespace Sampan.MultiRaft;
 /// All groups of one store: connects, starts and stops the workers. It never exits the process. A failure, such as an
 /// unreliable disk or an impossible state, stops all groups, fails the open requests, and is reported once.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class MultiRaftStore : IGroupDirectory
+internal sealed class MultiRaftStore : IGroupDirectory
 {
     private readonly StoreOptions _options;
     private readonly StoreDependencies _dependencies;

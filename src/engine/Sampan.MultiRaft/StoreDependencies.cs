@@ -1,12 +1,10 @@
-using System.ComponentModel;
 using Sampan.Base;
 using Sampan.MultiRaft.Abstractions;
 
 namespace Sampan.MultiRaft;
 
 /// <summary>What a store needs from outside. The simulator replaces all of these and nothing else.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record StoreDependencies
+internal sealed record StoreDependencies
 {
     /// <summary>The log after its recovery.</summary>
     public required ILogStorage Log { get; init; }

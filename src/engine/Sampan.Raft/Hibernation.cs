@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using Sampan.Base;
 using Sampan.Model;
 using Sampan.Raft.Elections;
@@ -13,8 +12,7 @@ namespace Sampan.Raft;
 /// contact between the stores, and calls <see cref="Wake"/> if it is lost. Every message ends it too, except those of
 /// the hibernation itself.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class Hibernation
+internal sealed class Hibernation
 {
     private readonly ReplicaOptions _options;
     private readonly RoleState _state;

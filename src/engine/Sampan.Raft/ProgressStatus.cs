@@ -1,12 +1,10 @@
-using System.ComponentModel;
 using Sampan.Model;
 using Sampan.Raft.Progress;
 
 namespace Sampan.Raft;
 
 /// <summary>The leader's view of one member, for operators and metrics.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct ProgressStatus(
+internal readonly record struct ProgressStatus(
     ReplicaId Replica,
     ProgressState State,
     ulong Match,

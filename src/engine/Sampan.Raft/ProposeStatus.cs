@@ -1,10 +1,7 @@
-using System.ComponentModel;
-
 namespace Sampan.Raft;
 
 /// <summary>Result of a proposal. Every status except <see cref="Accepted"/> means that nothing changed.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum ProposeStatus : byte
+internal enum ProposeStatus : byte
 {
     /// <summary>It is in the leader's log; that is neither durable nor committed yet.</summary>
     Accepted = 0,

@@ -9,7 +9,7 @@ namespace Sampan.Raft;
 /// <content>
 /// Elections (dissertation, 3.4, 4.2.3, 9.6): when a replica campaigns, and when it grants or refuses votes.
 /// </content>
-public sealed partial class RaftReplica
+internal sealed partial class RaftReplica
 {
     /// <summary>Campaigns as if the election timer had fired; does nothing if this replica may not campaign.</summary>
     internal void Campaign(Instant now)

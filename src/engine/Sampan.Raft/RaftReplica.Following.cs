@@ -4,7 +4,7 @@ using Sampan.Model;
 namespace Sampan.Raft;
 
 /// <content>The follower's part of the protocol (dissertation, 3.5, 3.6, 5).</content>
-public sealed partial class RaftReplica
+internal sealed partial class RaftReplica
 {
     /// <summary>Lets a follower with a wrong state apply nothing until it has a snapshot or no leader.</summary>
     public void AskForSnapshot() => _follower.AskForSnapshot();

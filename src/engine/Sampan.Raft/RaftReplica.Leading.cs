@@ -6,7 +6,7 @@ using Sampan.Raft.Progress;
 namespace Sampan.Raft;
 
 /// <content>The leader's part of the protocol (dissertation, 3.5, 3.6, 6.4): append, commit, confirm reads.</content>
-public sealed partial class RaftReplica
+internal sealed partial class RaftReplica
 {
     /// <summary>
     /// Appends commands to the log, all or none. <see cref="ProposeStatus.Accepted"/> means only that they are in the

@@ -7,7 +7,7 @@ using Sampan.Raft.Progress;
 namespace Sampan.Raft;
 
 /// <content>Membership changes (dissertation, 4), leadership transfer (3.10), removal of the replica.</content>
-public sealed partial class RaftReplica
+internal sealed partial class RaftReplica
 {
     /// <summary>
     /// Appends a membership change. Only one may be uncommitted, and none starts before an entry of this term is

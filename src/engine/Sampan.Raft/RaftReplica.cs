@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using Sampan.Base;
 using Sampan.Model;
 using Sampan.Raft.Elections;
@@ -20,8 +19,7 @@ namespace Sampan.Raft;
 /// reliable: its owner sends and writes nothing more for it. This file contains the state, the inputs and the dispatch;
 /// the other parts contain elections, leading, following and membership.
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed partial class RaftReplica
+internal sealed partial class RaftReplica
 {
     private readonly ReplicaOptions _options;
     private readonly ProtocolOptions _protocol;

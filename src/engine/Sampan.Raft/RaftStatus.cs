@@ -1,12 +1,10 @@
-using System.ComponentModel;
 using Sampan.Base;
 using Sampan.Model;
 
 namespace Sampan.Raft;
 
 /// <summary>State of a replica, for operators and metrics.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record RaftStatus
+internal sealed record RaftStatus
 {
     /// <summary>This replica.</summary>
     public required ReplicaId Replica { get; init; }

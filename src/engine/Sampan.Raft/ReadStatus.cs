@@ -1,10 +1,7 @@
-using System.ComponentModel;
-
 namespace Sampan.Raft;
 
 /// <summary>Result of a request for a read index.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum ReadStatus : byte
+internal enum ReadStatus : byte
 {
     /// <summary>Accepted. The result is reported as a <see cref="Events.ReadState"/> with the ticket.</summary>
     Accepted = 0,

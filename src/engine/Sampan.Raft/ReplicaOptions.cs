@@ -1,11 +1,9 @@
-using System.ComponentModel;
 using Sampan.Model;
 
 namespace Sampan.Raft;
 
 /// <summary>Settings of one replica. All limits are hard: what exceeds them is refused, not queued.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ReplicaOptions
+internal sealed record ReplicaOptions
 {
     /// <summary>The group.</summary>
     public required GroupId Group { get; init; }

@@ -1,11 +1,9 @@
-using System.ComponentModel;
 using Sampan.Model;
 
 namespace Sampan.Raft;
 
 /// <summary>Initial state of a replica: recovered from disk, or from a bootstrap marker.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ReplicaState
+internal sealed record ReplicaState
 {
     /// <summary>Term, vote and commit as last stored; all zero for a new replica.</summary>
     public HardState HardState { get; init; }

@@ -1,10 +1,7 @@
-using System.ComponentModel;
-
 namespace Sampan.Raft;
 
 /// <summary>Result of a request to transfer leadership.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum TransferStatus : byte
+internal enum TransferStatus : byte
 {
     /// <summary>The transfer started, or a transfer to this target was already in progress.</summary>
     Started = 0,

@@ -1,10 +1,7 @@
-using System.ComponentModel;
-
 namespace Sampan.RocksDb;
 
 /// <summary>The settings of a <see cref="RocksDbStorage"/>.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record RocksDbOptions
+internal sealed record RocksDbOptions
 {
     private const long MemoryBytesMin = 16 << 20;
     private const int OpenFilesMin = 32;

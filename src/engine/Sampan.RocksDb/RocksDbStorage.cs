@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using Sampan.Base;
 using Sampan.Engine;
 using Sampan.Io;
@@ -15,8 +14,7 @@ namespace Sampan.RocksDb;
 /// RocksDB's own log is off, because the log of the regions contains all changes. So a crash loses what was not
 /// flushed.
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class RocksDbStorage : IRegionStorage, IDisposable
+internal sealed class RocksDbStorage : IRegionStorage, IDisposable
 {
     private const int PartBytes = 512 << 10;
 

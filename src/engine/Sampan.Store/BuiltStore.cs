@@ -87,9 +87,7 @@ public sealed class BuiltStore : IDisposable
     internal void AnswerWith(Func<ReadOnlyMemory<byte>, Task<byte[]>> answer) =>
         _store.Remote.AnswerQuestionAsync = answer;
 
-    /// <summary>
-    /// Asks another store about itself. An earlier release answers <see cref="RaftErrorCode.InvalidRequest"/>.
-    /// </summary>
+    /// <summary>Asks another store about itself.</summary>
     internal ValueTask<ReadResult> AskAsync(StoreId store, byte[] question, CancellationToken cancellation) =>
         _store.Remote.AskAsync(store, question, cancellation);
 

@@ -1,12 +1,10 @@
-using System.ComponentModel;
 using System.Net;
 using System.Net.Sockets;
 
 namespace Sampan.Transport;
 
 /// <summary>A store cannot listen at one of its addresses.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class ListenException : SocketException
+internal sealed class ListenException : SocketException
 {
     /// <summary>Creates the exception from that of the socket.</summary>
     public ListenException(SocketException cause, IPEndPoint endpoint)

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using System.Net;
 using System.Net.Sockets;
 
@@ -8,8 +7,7 @@ namespace Sampan.Transport;
 /// Binds sockets that listen. A wildcard address of either family (<c>0.0.0.0</c>, <c>::</c>) stands for all addresses
 /// of both, as in Go's programs: settings written for etcd rely on it.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class ListenSocket
+internal static class ListenSocket
 {
     /// <summary>
     /// A socket that is bound, but does not listen yet. Throws <see cref="SocketException"/> if the address cannot be

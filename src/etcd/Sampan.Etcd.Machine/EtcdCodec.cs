@@ -1,12 +1,10 @@
 using System.Buffers.Binary;
-using System.ComponentModel;
 using Sampan.Etcd.Machine.Keys;
 
 namespace Sampan.Etcd.Machine;
 
 /// <summary>Encodes commands, queries and results: one byte for the kind, then a protobuf message.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class EtcdCodec
+internal static class EtcdCodec
 {
     private const int KeysMaxBytes = sizeof(long);
 

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using Sampan.Etcd.Machine.Keys;
 using Sampan.Etcd.Machine.Leases;
 using Sampan.Etcd.Machine.Maintenance;
@@ -10,8 +9,7 @@ namespace Sampan.Etcd.Machine;
 /// The first byte of a command. The named protobuf message follows. Stored logs contain these numbers, so they never
 /// change.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum EtcdCommandKind : byte
+internal enum EtcdCommandKind : byte
 {
     /// <summary>A <c>PutRequest</c>.</summary>
     Put = 1,
@@ -71,7 +69,7 @@ public enum EtcdCommandKind : byte
 
     /// <summary>
     /// An <c>AlarmRequest</c> that activates or deactivates an alarm. Services refuse requests while it is active, and
-    /// the state machine applies them. So members of earlier releases, which skip this command, keep the same keys.
+    /// the state machine applies them.
     /// </summary>
     Alarm = 15,
 }

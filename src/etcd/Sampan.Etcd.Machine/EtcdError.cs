@@ -1,10 +1,7 @@
-using System.ComponentModel;
-
 namespace Sampan.Etcd.Machine;
 
 /// <summary>The first byte of a result: why a command or query failed. A failed command changed nothing.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum EtcdError : byte
+internal enum EtcdError : byte
 {
     /// <summary>Success. The response follows.</summary>
     None = 0,

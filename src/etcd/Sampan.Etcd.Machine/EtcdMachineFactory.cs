@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using Sampan.Etcd.Machine.Leases;
 using Sampan.Etcd.Machine.Maintenance;
 using Sampan.Etcd.Machine.Users;
@@ -9,8 +8,7 @@ using Sampan.MultiRaft.Abstractions;
 namespace Sampan.Etcd.Machine;
 
 /// <summary>Creates etcd's state machine for the group of a store that hosts it.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class EtcdMachineFactory : IStateMachineFactory, ICommandCatalog
+internal sealed class EtcdMachineFactory : IStateMachineFactory, ICommandCatalog
 {
     private readonly EtcdMachineOptions _options;
     private readonly IRevisionObserver? _observer;

@@ -1,10 +1,7 @@
-using System.ComponentModel;
-
 namespace Sampan.Etcd.Machine;
 
 /// <summary>The identity and the limits of a store's state machine.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record EtcdMachineOptions
+internal sealed record EtcdMachineOptions
 {
     /// <summary>The ID of the cluster, for the header of every response.</summary>
     public required ulong ClusterId { get; init; }

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using Sampan.Etcd.Machine.Backup;
 using Sampan.Etcd.Machine.Leases;
 using Sampan.Etcd.Machine.Messages;
@@ -7,8 +6,7 @@ using Sampan.Etcd.Machine.Users;
 namespace Sampan.Etcd.Machine;
 
 /// <summary>The first byte of a query. The named protobuf message follows, or nothing.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum EtcdQueryKind : byte
+internal enum EtcdQueryKind : byte
 {
     /// <summary>A <c>RangeRequest</c>.</summary>
     Range = 1,

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using Google.Protobuf;
 using Sampan.Etcd.Machine.Messages;
 using Sampan.Model;
@@ -12,8 +11,7 @@ namespace Sampan.Etcd.Machine;
 /// releases keep it without knowing it (docs/internals/disk-format.md). Clients do not see it, because no member has
 /// this ID.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class GroupRecord
+internal static class GroupRecord
 {
     // Stored logs and snapshots contain this number, so it never changes. etcd's own numbers are low.
     private const int ConfigurationField = 1000;

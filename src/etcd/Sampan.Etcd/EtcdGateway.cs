@@ -1,11 +1,9 @@
-using System.ComponentModel;
 using Sampan.Grpc;
 
 namespace Sampan.Etcd;
 
 /// <summary>The paths at which etcd's methods can be called with JSON.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class EtcdGateway
+internal static class EtcdGateway
 {
     // Clients of etcd 3.3 use the second prefix, which etcd still accepts. Python's etcd3gw uses the third one, of etcd
     // 3.2, unless a program gives it another one.

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using Sampan.Etcd.Keys;
 using Sampan.Etcd.Machine.Watches;
 using Sampan.Etcd.Maintenance;
@@ -11,8 +10,7 @@ using Sampan.Etcd.Users;
 namespace Sampan.Etcd;
 
 /// <summary>What the services of a store learn from its state machine and its process.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record EtcdObservers
+internal sealed record EtcdObservers
 {
     /// <summary>The deadlines of the leases.</summary>
     public required LeaseClock Leases { get; init; }

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using System.Security.Cryptography;
 using Sampan.Etcd.Users;
 using Sampan.Model;
@@ -6,8 +5,7 @@ using Sampan.Model;
 namespace Sampan.Etcd;
 
 /// <summary>The identity of the store and the limits of requests.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record EtcdServiceOptions
+internal sealed record EtcdServiceOptions
 {
     /// <summary>
     /// The version of etcd that the services report. Clients use it to decide which features they can request.

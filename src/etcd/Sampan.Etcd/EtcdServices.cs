@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using Google.Protobuf.Reflection;
 using Sampan.Etcd.Keys;
 using Sampan.Etcd.Leases;
@@ -17,8 +16,7 @@ using Sampan.Protocol.Lock;
 namespace Sampan.Etcd;
 
 /// <summary>The etcd v3 services of one store.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class EtcdServices
+internal static class EtcdServices
 {
     /// <summary>
     /// Builds the services. The group may be created later. Until then, requests wait as they wait for a leader.

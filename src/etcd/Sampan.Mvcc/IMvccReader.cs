@@ -1,12 +1,10 @@
-using System.ComponentModel;
 using System.Diagnostics.CodeAnalysis;
 using Sampan.Base;
 
 namespace Sampan.Mvcc;
 
 /// <summary>Read operations of a store, a transaction or a view.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface IMvccReader
+internal interface IMvccReader
 {
     /// <summary>The newest readable revision.</summary>
     long Revision { get; }

@@ -1,10 +1,7 @@
-using System.ComponentModel;
-
 namespace Sampan.Mvcc;
 
 /// <summary>
 /// What a revision did to one key: the new version, which is a tombstone if the key was deleted, and the version that
 /// was live before the revision, if any. The bytes belong to the store and never change.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct KeyChange(KeyVersion Version, KeyVersion? Previous);
+internal readonly record struct KeyChange(KeyVersion Version, KeyVersion? Previous);

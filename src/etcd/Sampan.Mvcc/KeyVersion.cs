@@ -1,13 +1,10 @@
-using System.ComponentModel;
-
 namespace Sampan.Mvcc;
 
 /// <summary>
 /// A version of a key. <see cref="Version"/> counts the puts since <see cref="CreateRevision"/>, from 1; 0 is a
 /// tombstone. The bytes belong to the store and never change.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct KeyVersion(
+internal readonly record struct KeyVersion(
     ReadOnlyMemory<byte> Key,
     ReadOnlyMemory<byte> Value,
     long CreateRevision,

@@ -1,10 +1,7 @@
-using System.ComponentModel;
-
 namespace Sampan.Mvcc;
 
 /// <summary>Whether an operation at a revision is possible.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum MvccStatus : byte
+internal enum MvccStatus : byte
 {
     /// <summary>The operation succeeded.</summary>
     Ok = 0,

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using System.Diagnostics.CodeAnalysis;
 using Sampan.Base;
 using Sampan.Engine;
@@ -14,8 +13,7 @@ namespace Sampan.Mvcc;
 /// Invariant: the current tree holds exactly the live versions; the history tree holds superseded versions and
 /// tombstones, none of which is newer than the store's revision.
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class MvccStore : IMvccReader
+internal sealed class MvccStore : IMvccReader
 {
     // About what a tree needs for a pair beside its bytes: its place in a node, and free space.
     private const int PairBytes = 80;

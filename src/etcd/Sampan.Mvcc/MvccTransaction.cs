@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using System.Diagnostics.CodeAnalysis;
 using Sampan.Base;
 
@@ -9,8 +8,7 @@ namespace Sampan.Mvcc;
 /// see them. There is no rollback, so the caller must check all conditions first. The transaction ends with
 /// <see cref="Commit"/>; the store cannot start another one before.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class MvccTransaction : IMvccReader
+internal sealed class MvccTransaction : IMvccReader
 {
     private readonly MvccStore _store;
     private bool _hasChanged;

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using System.Diagnostics.CodeAnalysis;
 using Sampan.Base;
 using Sampan.Engine;
@@ -9,8 +8,7 @@ namespace Sampan.Mvcc;
 /// The contents of a store at one point in time. Any thread can read it, but only one at a time. Dispose it when it is
 /// no longer in use, because until then the store copies what it changes.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class MvccView : IMvccReader, IDisposable
+internal sealed class MvccView : IMvccReader, IDisposable
 {
     private readonly IKvView _current;
     private readonly IKvView _history;

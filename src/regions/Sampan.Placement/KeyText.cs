@@ -1,12 +1,10 @@
-using System.ComponentModel;
 using System.Globalization;
 using System.Text;
 
 namespace Sampan.Placement;
 
 /// <summary>Keys are arbitrary bytes. Messages show them as text that fits into a line.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class KeyText
+internal static class KeyText
 {
     private const int BytesMax = 60;
 

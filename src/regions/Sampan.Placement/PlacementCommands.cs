@@ -1,12 +1,10 @@
-using System.ComponentModel;
 using Sampan.Placement.Commands;
 using Sampan.Placement.Queries;
 
 namespace Sampan.Placement;
 
 /// <summary>The commands and queries of the placement group, with the names under which they are stored.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class PlacementCommands
+internal static class PlacementCommands
 {
     /// <summary>Creates the set, which all stores and clients of the group use.</summary>
     public static CommandSet<PlacementState> CreateSet() =>

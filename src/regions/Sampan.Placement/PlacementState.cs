@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using System.Text.Json.Serialization;
 using Sampan.Placement.Rules;
 using Sampan.Placement.State;
@@ -9,8 +8,7 @@ namespace Sampan.Placement;
 /// The state of the placement group: which stores and regions exist, and what the regions shall become. Each store has
 /// a copy. Commands change it; <see cref="PlacementCommands"/> names them.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class PlacementState
+internal sealed class PlacementState
 {
     /// <summary>The number of decisions in the history.</summary>
     public const int DecisionsMax = 1000;

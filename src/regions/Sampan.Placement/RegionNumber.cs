@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using System.Globalization;
 using Sampan.Model;
 
@@ -9,8 +8,7 @@ namespace Sampan.Placement;
 /// region 17 is the group 2³² + 17. The regions of the message queue follow all regions of keys: q1 has the
 /// number 2³² + 1, and is the group 2³³ + 1.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class RegionNumber
+internal static class RegionNumber
 {
     /// <summary>The number of the region that has all keys at first.</summary>
     public const ulong First = 1;

@@ -1,13 +1,10 @@
-using System.ComponentModel;
-
 namespace Sampan.Grpc;
 
 /// <summary>
 /// Limits the bytes that calls use: one limit for all calls and one for each connection, so that one client cannot use
 /// everything. A larger request than a limit is accepted if nothing else counts towards this limit. Thread-safe.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class ByteBudget
+internal sealed class ByteBudget
 {
     // Guards all fields below; nothing else is locked inside it.
     private readonly Lock _gate = new();

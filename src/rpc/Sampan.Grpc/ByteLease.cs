@@ -1,12 +1,9 @@
-using System.ComponentModel;
-
 namespace Sampan.Grpc;
 
 /// <summary>
 /// Reserved bytes of a <see cref="ByteBudget"/>. The first disposal releases them. For one thread at a time.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class ByteLease : IDisposable
+internal sealed class ByteLease : IDisposable
 {
     private readonly string _connection;
     private ByteBudget? _budget;

@@ -1,5 +1,3 @@
-using System.ComponentModel;
-
 namespace Sampan.Grpc;
 
 /// <summary>
@@ -7,5 +5,4 @@ namespace Sampan.Grpc;
 /// before the request is read. It runs again after a request that arrives later, and after each message of a stream,
 /// so that a caller cannot keep a lost right by holding a call open.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public delegate ValueTask<object?> CallerCheck(GrpcCall call);
+internal delegate ValueTask<object?> CallerCheck(GrpcCall call);

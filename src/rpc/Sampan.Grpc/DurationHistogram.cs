@@ -1,12 +1,9 @@
-using System.ComponentModel;
-
 namespace Sampan.Grpc;
 
 /// <summary>
 /// A Prometheus histogram of durations: each bucket counts the durations up to its upper bound. Any thread.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class DurationHistogram
+internal sealed class DurationHistogram
 {
     // Guards the counts and the sum, which must be consistent. No other lock is taken while it is held.
     private readonly Lock _gate = new();

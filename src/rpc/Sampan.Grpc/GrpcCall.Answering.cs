@@ -7,7 +7,7 @@ using Sampan.Grpc.Wire;
 namespace Sampan.Grpc;
 
 /// <content>Receives the request, and sends the response or the error of a handler.</content>
-public abstract partial class GrpcCall
+internal abstract partial class GrpcCall
 {
     // Larger responses are sent in parts of this size.
     internal const int PieceBytes = 64 * 1024;

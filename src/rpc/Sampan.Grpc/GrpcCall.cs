@@ -1,5 +1,4 @@
 using System.Buffers;
-using System.ComponentModel;
 using System.Diagnostics.CodeAnalysis;
 using System.IO.Pipelines;
 using Google.Protobuf;
@@ -17,8 +16,7 @@ namespace Sampan.Grpc;
 /// <remarks>
 /// Its messages have the form of gRPC or, for requests to the paths of a <see cref="JsonGateway"/>, that of JSON.
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public abstract partial class GrpcCall
+internal abstract partial class GrpcCall
 {
     internal const string DisconnectedText = "The client reset the call, or its connection was closed.";
 

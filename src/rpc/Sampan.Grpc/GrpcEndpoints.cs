@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
@@ -8,8 +7,7 @@ using Sampan.Grpc.Serving;
 namespace Sampan.Grpc;
 
 /// <summary>Adds gRPC services to a web application, including grpc.health.v1 and server reflection.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class GrpcEndpoints
+internal static class GrpcEndpoints
 {
     /// <summary>
     /// Answers gRPC requests and passes all others to the next middleware. Should be the first middleware: then a call

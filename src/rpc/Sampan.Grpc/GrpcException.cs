@@ -1,10 +1,7 @@
-using System.ComponentModel;
-
 namespace Sampan.Grpc;
 
 /// <summary>Ends a call with a status other than OK. A handler throws it, and the server sends the status.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class GrpcException : Exception
+internal sealed class GrpcException : Exception
 {
     /// <summary>Creates an exception with a status and a message.</summary>
     /// <param name="code">Anything but <see cref="GrpcStatusCode.Ok"/>.</param>

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using Sampan.Grpc.Protos.Health;
 
 namespace Sampan.Grpc;
@@ -7,8 +6,7 @@ namespace Sampan.Grpc;
 /// The status that the health service reports. A service has the status of the whole server, unless its own status was
 /// set. Thread-safe. Watchers always get the last status, but not every change.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class GrpcHealth
+internal sealed class GrpcHealth
 {
     // Guards all fields; nothing else is locked inside it.
     private readonly Lock _lock = new();

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using System.Net;
 using System.Text;
 using Microsoft.AspNetCore.Connections;
@@ -10,8 +9,7 @@ using Sampan.Grpc.Hosting;
 namespace Sampan.Grpc;
 
 /// <summary>Configures Kestrel for gRPC.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class GrpcKestrel
+internal static class GrpcKestrel
 {
     /// <summary>
     /// Sets up Kestrel for a host: limits by <see cref="Configure"/>, and what <see cref="ListenGrpc"/> needs.

@@ -1,10 +1,7 @@
-using System.ComponentModel;
-
 namespace Sampan.Grpc;
 
 /// <summary>Limits and timeouts of connections.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record GrpcKestrelOptions
+internal sealed record GrpcKestrelOptions
 {
     /// <summary>The time without data after which a connection is pinged.</summary>
     public TimeSpan KeepAlivePingDelay { get; init; } = TimeSpan.FromSeconds(30);

@@ -1,10 +1,7 @@
-using System.ComponentModel;
-
 namespace Sampan.Grpc;
 
 /// <summary>The number of calls of a method, and their results, since the service was built.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record GrpcMethodCalls
+internal sealed record GrpcMethodCalls
 {
     /// <summary>The upper bounds of the buckets of <see cref="Durations"/>, those of etcd.</summary>
     public static IReadOnlyList<double> DurationBoundsSeconds { get; } =

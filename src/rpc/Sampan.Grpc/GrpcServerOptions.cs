@@ -1,10 +1,7 @@
-using System.ComponentModel;
-
 namespace Sampan.Grpc;
 
 /// <summary>The limits for the calls of a server.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record GrpcServerOptions
+internal sealed record GrpcServerOptions
 {
     /// <summary>
     /// The maximum size of a request message in bytes, before and after decompression. A larger one is answered with

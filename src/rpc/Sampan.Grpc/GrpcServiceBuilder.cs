@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using Google.Protobuf;
 using Google.Protobuf.Reflection;
 using Sampan.Grpc.Serving;
@@ -11,8 +10,7 @@ namespace Sampan.Grpc;
 /// deadline ends a call only through it. It throws <see cref="GrpcException"/> to answer with a status. Any other
 /// exception is logged and answered with INTERNAL, without its text.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class GrpcServiceBuilder
+internal sealed class GrpcServiceBuilder
 {
     private readonly ServiceDescriptor _descriptor;
     private readonly Dictionary<string, MethodHandler> _handlers = new(StringComparer.Ordinal);

@@ -1,12 +1,10 @@
-using System.ComponentModel;
 using Google.Protobuf.Reflection;
 using Sampan.Grpc.Serving;
 
 namespace Sampan.Grpc;
 
 /// <summary>A service with its handlers, created by <see cref="GrpcServiceBuilder"/>. Immutable.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class GrpcServiceDefinition
+internal sealed class GrpcServiceDefinition
 {
     internal GrpcServiceDefinition(ServiceDescriptor descriptor, IReadOnlyList<MethodHandler> handlers)
     {

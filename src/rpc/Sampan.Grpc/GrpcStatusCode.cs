@@ -1,10 +1,7 @@
-using System.ComponentModel;
-
 namespace Sampan.Grpc;
 
 /// <summary>The status of an ended call. The values are those of the gRPC protocol.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum GrpcStatusCode
+internal enum GrpcStatusCode
 {
     /// <summary>The call succeeded.</summary>
     Ok = 0,

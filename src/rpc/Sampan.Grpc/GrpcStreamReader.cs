@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using System.Runtime.CompilerServices;
 using Google.Protobuf;
 using Sampan.Grpc.Serving;
@@ -8,8 +7,7 @@ namespace Sampan.Grpc;
 
 /// <summary>Reads the messages of the client, in order. Not thread-safe.</summary>
 /// <typeparam name="T">The message type of the descriptor.</typeparam>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class GrpcStreamReader<T>
+internal sealed class GrpcStreamReader<T>
     where T : class, IMessage
 {
     private readonly MessageReader _reader;

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using Google.Protobuf;
 
 namespace Sampan.Grpc;
@@ -8,8 +7,7 @@ namespace Sampan.Grpc;
 /// waits while the client's flow-control window is closed.
 /// </summary>
 /// <typeparam name="T">The message type of the descriptor.</typeparam>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class GrpcStreamWriter<T>
+internal sealed class GrpcStreamWriter<T>
     where T : class, IMessage
 {
     private readonly GrpcCall _call;

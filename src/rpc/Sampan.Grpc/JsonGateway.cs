@@ -1,12 +1,9 @@
-using System.ComponentModel;
-
 namespace Sampan.Grpc;
 
 /// <summary>
 /// Makes methods callable without gRPC, by POST requests with JSON, in the form of grpc-gateway.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record JsonGateway
+internal sealed record JsonGateway
 {
     /// <summary>An entry of <see cref="Origins"/> for all web pages.</summary>
     public const string AnyOrigin = "*";

@@ -1,12 +1,10 @@
-using System.ComponentModel;
 using System.Globalization;
 using System.Text;
 
 namespace Sampan.Grpc;
 
 /// <summary>Writes metrics in the text format of Prometheus, version 0.0.4.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class MetricsText
+internal sealed class MetricsText
 {
     private readonly StringBuilder _text = new();
     private (string Help, bool IsCounter) _family = (string.Empty, false);

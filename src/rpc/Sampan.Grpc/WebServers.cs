@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using System.Net;
 using System.Net.Sockets;
 using Microsoft.AspNetCore.Builder;
@@ -10,8 +9,7 @@ using Microsoft.Extensions.Logging;
 namespace Sampan.Grpc;
 
 /// <summary>The web servers of a command, each at an address of its own. They end with this object.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class WebServers(ILoggerFactory logs) : IAsyncDisposable
+internal sealed class WebServers(ILoggerFactory logs) : IAsyncDisposable
 {
     private readonly List<WebApplication> _started = [];
 

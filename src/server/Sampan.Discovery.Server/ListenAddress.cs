@@ -1,12 +1,10 @@
-using System.ComponentModel;
 using System.Diagnostics.CodeAnalysis;
 using System.Net;
 
 namespace Sampan.Discovery.Server;
 
 /// <summary>Reads the addresses at which a server listens, as people write them.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class ListenAddress
+internal static class ListenAddress
 {
     /// <summary>What an address must be, for messages.</summary>
     public const string Rule = "an IP address of this machine or localhost, and a port, as in 127.0.0.1:8600";

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using System.Text.Json;
 using Microsoft.AspNetCore.Http;
 using Sampan.Discovery.Server.Registry;
@@ -7,8 +6,7 @@ using Sampan.Registry;
 namespace Sampan.Discovery.Server;
 
 /// <summary>Answers the requests of Prometheus's <c>http_sd_configs</c> with all instances. Any thread.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class PrometheusTargets(RegistryFollower registry, TimeProvider time)
+internal sealed class PrometheusTargets(RegistryFollower registry, TimeProvider time)
 {
     /// <summary>The path of the requests.</summary>
     public const string Path = "/discovery/prometheus";

@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using System.Collections.Frozen;
-using System.ComponentModel;
 using System.Text.Json.Nodes;
 using Grpc.Core;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -11,8 +10,7 @@ using Sampan.Secrets;
 namespace Sampan.Operations;
 
 /// <summary>The views of the console that show the records of services. Immutable.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class ConsoleViews
+internal sealed class ConsoleViews
 {
     private const int SkippedMax = 3;
 

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using Sampan.Etcd.Machine.Backup;
 using Sampan.Io;
 using Sampan.Queue.Backups;
@@ -13,8 +12,7 @@ namespace Sampan.Server;
 /// <param name="Rules">The number of placement rules.</param>
 /// <param name="Topics">The number of topics.</param>
 /// <param name="Etcd">The state of etcd's group; null in a backup of embedded stores.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record BackupContents(
+internal sealed record BackupContents(
     DateTimeOffset Time, (int Regions, long Keys, ulong Revision) KeyValues, int Rules, int Topics, RestoredState? Etcd)
 {
     /// <summary>The name of the alarm for failed and missing backups.</summary>

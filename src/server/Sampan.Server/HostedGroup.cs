@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using Sampan.Composition;
 using Sampan.GroupAccess;
 using Sampan.Grpc;
@@ -15,8 +14,7 @@ namespace Sampan.Server;
 /// <remarks>
 /// A member whose program lacks the group, for example after a downgrade, stores its log and applies nothing.
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record HostedGroup
+internal sealed record HostedGroup
 {
     /// <summary>
     /// The ID of the group, equal on all members. Data directories contain it, so it must never be reused for another

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using System.Globalization;
 using System.Security.Cryptography;
 using System.Text;
@@ -30,8 +29,7 @@ namespace Sampan.Server;
 /// Creates the data directory of a member of a new cluster that begins with a snapshot. Each initial member must be
 /// restored from the same file, with the same raised revision: otherwise their IDs differ, and they refuse each other.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class MemberRestore
+internal sealed class MemberRestore
 {
     /// <summary>
     /// The key that tells programs of a restore: the records of sagas can be older than what services have done since

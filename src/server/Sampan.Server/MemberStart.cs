@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using Microsoft.Extensions.Logging;
 using Sampan.Io;
 using Sampan.MultiRaft.Abstractions;
@@ -8,8 +7,7 @@ using Sampan.Server.Options;
 namespace Sampan.Server;
 
 /// <summary>Collects the <see cref="StartFacts"/> of a member, and gives it the IDs with which it starts.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class MemberStart(ServerOptions given, IFileSystem files, TimeProvider time, ILogger logger)
+internal sealed class MemberStart(ServerOptions given, IFileSystem files, TimeProvider time, ILogger logger)
 {
     /// <summary>Asks a simulated member; null for sockets.</summary>
     internal Func<ClusterMember, Task<Handshake?>>? AskAsync { get; init; }

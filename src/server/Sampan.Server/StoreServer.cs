@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using System.Net.Sockets;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
@@ -27,8 +26,7 @@ namespace Sampan.Server;
 /// A store with its services. One caller starts it once and stops it once. If it cannot start, it throws a
 /// <see cref="ServerFailedException"/> with a message for an operator. A process can run several.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class StoreServer : IAsyncDisposable
+internal sealed class StoreServer : IAsyncDisposable
 {
     private static readonly TimeSpan _drainTime = TimeSpan.FromSeconds(2);
 

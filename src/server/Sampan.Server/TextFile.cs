@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using System.Text;
 
 namespace Sampan.Server;
@@ -7,8 +6,7 @@ namespace Sampan.Server;
 /// Reads text files as editors save them: UTF-8 or UTF-16, with or without a byte order mark. Other encodings are
 /// refused, because their characters would be read as others.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class TextFile
+internal static class TextFile
 {
     /// <summary>Returns the text of a file.</summary>
     /// <param name="path">The file. It can be a pipe.</param>

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using System.Net.Security;
 using System.Security.Authentication;
 using System.Security.Cryptography;
@@ -9,8 +8,7 @@ using Sampan.Transport.Tls;
 namespace Sampan.Server;
 
 /// <summary>TLS for a command that is only a client of servers, with the options of etcdctl.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class TlsClient
+internal sealed class TlsClient
 {
     /// <summary>The file of <c>--cacert</c> with the authorities of servers; null: those of the system.</summary>
     public string? AuthorityPath { get; init; }

@@ -1,11 +1,9 @@
-using System.ComponentModel;
 using Sampan.Linearizability.Search;
 
 namespace Sampan.Linearizability;
 
 /// <summary>Limits of a check. Linearizability checking is NP-complete, so every check needs limits.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record CheckOptions
+internal sealed record CheckOptions
 {
     /// <summary>
     /// Total number of model steps over all partitions and rounds. A processor does some millions per second.

@@ -1,10 +1,7 @@
-using System.ComponentModel;
-
 namespace Sampan.Linearizability;
 
 /// <summary>The result of a check.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum CheckOutcome
+internal enum CheckOutcome
 {
     /// <summary>
     /// A limit was reached before there was a result. Tests should count this as a failure of their design.

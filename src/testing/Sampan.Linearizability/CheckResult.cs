@@ -1,10 +1,7 @@
-using System.ComponentModel;
-
 namespace Sampan.Linearizability;
 
 /// <summary>The result of a check, in total and for each partition.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class CheckResult
+internal sealed class CheckResult
 {
     internal CheckResult(CheckOutcome outcome, IReadOnlyList<PartitionResult> partitions)
     {

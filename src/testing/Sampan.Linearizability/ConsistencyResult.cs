@@ -1,10 +1,7 @@
-using System.ComponentModel;
-
 namespace Sampan.Linearizability;
 
 /// <summary>The result of a check that searches for violations instead of an order.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum ConsistencyResult
+internal enum ConsistencyResult
 {
     /// <summary>No violation was found, but a limit was reached or the history shows too little.</summary>
     Unknown,

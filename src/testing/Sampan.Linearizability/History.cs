@@ -1,5 +1,4 @@
 using System.Collections;
-using System.ComponentModel;
 using System.Runtime.InteropServices;
 using Sampan.Base;
 
@@ -15,8 +14,7 @@ namespace Sampan.Linearizability;
 /// The type of requests. Unanswered operations with equal inputs are interchangeable.
 /// </typeparam>
 /// <typeparam name="TOutput">The type of answers.</typeparam>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class History<TInput, TOutput> : IReadOnlyList<Operation<TInput, TOutput>>
+internal sealed class History<TInput, TOutput> : IReadOnlyList<Operation<TInput, TOutput>>
     where TInput : notnull
 {
     private readonly List<Operation<TInput, TOutput>> _operations = [];

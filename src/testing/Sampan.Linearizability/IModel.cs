@@ -1,5 +1,3 @@
-using System.ComponentModel;
-
 namespace Sampan.Linearizability;
 
 /// <summary>
@@ -11,8 +9,7 @@ namespace Sampan.Linearizability;
 /// </typeparam>
 /// <typeparam name="TInput">The type of requests.</typeparam>
 /// <typeparam name="TOutput">The type of answers.</typeparam>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface IModel<TState, TInput, TOutput>
+internal interface IModel<TState, TInput, TOutput>
     where TInput : notnull
 {
     /// <summary>The state of each partition before the first operation.</summary>

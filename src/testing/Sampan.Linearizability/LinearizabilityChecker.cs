@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using Sampan.Base;
 using Sampan.Linearizability.Search;
 
@@ -19,8 +18,7 @@ namespace Sampan.Linearizability;
 /// NP-complete, but histories with few clients per key and unique values take a few steps per operation.
 /// </para>
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class LinearizabilityChecker
+internal static class LinearizabilityChecker
 {
     private const int RoundStepsAnOperation = 8;
 

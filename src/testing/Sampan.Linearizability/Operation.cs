@@ -1,5 +1,3 @@
-using System.ComponentModel;
-
 namespace Sampan.Linearizability;
 
 /// <summary>
@@ -9,8 +7,7 @@ namespace Sampan.Linearizability;
 /// </summary>
 /// <typeparam name="TInput">The type of requests.</typeparam>
 /// <typeparam name="TOutput">The type of answers.</typeparam>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct Operation<TInput, TOutput>
+internal readonly record struct Operation<TInput, TOutput>
 {
     /// <summary>Its position among the invocations of the history.</summary>
     public required OperationId Id { get; init; }

@@ -1,10 +1,7 @@
-using System.ComponentModel;
-
 namespace Sampan.Linearizability;
 
 /// <summary>What is known about an operation at the end of the history.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum OperationOutcome
+internal enum OperationOutcome
 {
     /// <summary>It was not answered. It may have taken effect at any time after its invocation, or never.</summary>
     Unknown,

@@ -1,10 +1,7 @@
-using System.ComponentModel;
-
 namespace Sampan.Linearizability;
 
 /// <summary>The result of a check for one partition.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class PartitionResult
+internal sealed class PartitionResult
 {
     internal PartitionResult(string? key) => Key = key;
 

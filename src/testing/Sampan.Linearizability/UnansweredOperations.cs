@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using Sampan.Base;
 
 namespace Sampan.Linearizability;
@@ -9,8 +8,7 @@ namespace Sampan.Linearizability;
 /// </summary>
 /// <typeparam name="TInput">The type of requests.</typeparam>
 /// <typeparam name="TOutput">The type of answers.</typeparam>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class UnansweredOperations<TInput, TOutput>
+internal sealed class UnansweredOperations<TInput, TOutput>
     where TInput : notnull
 {
     private readonly Operation<TInput, TOutput>[] _operations;

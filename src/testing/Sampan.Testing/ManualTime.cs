@@ -1,5 +1,3 @@
-using System.ComponentModel;
-
 namespace Sampan.Testing;
 
 /// <summary>
@@ -7,8 +5,7 @@ namespace Sampan.Testing;
 /// also set it forward or back, as an administrator would. Timers fire within <see cref="Advance"/>, on its thread, in
 /// the order of their due times. Can be used from any thread.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class ManualTime : TimeProvider
+internal sealed class ManualTime : TimeProvider
 {
     // Guards all fields and those of the timers. No other code is called while it is held.
     private readonly Lock _guard = new();

@@ -1,10 +1,7 @@
-using System.ComponentModel;
-
 namespace Sampan.Testing;
 
 /// <summary>An implementation of a port does not do what its contract says.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class SuiteFailedException : Exception
+internal sealed class SuiteFailedException : Exception
 {
     /// <summary>An exception without a message.</summary>
     public SuiteFailedException()

@@ -55,7 +55,7 @@ public sealed class HealthTests(Simulator simulator)
 
         Assert.Contains("region 1 on m2 differ from", cluster.AwaitProblem("keys_differ"), StringComparison.Ordinal);
         wrong.Stop();
-        wrong.Computer.Files.DeleteDirectory(Path.Combine(Node.DataPath, "regions"));
+        wrong.Computer.Files.DeleteDirectory(Path.Combine(Members.Node.DataPath, "regions"));
         wrong.Start();
         world.Pass(TimeSpan.FromSeconds(40));
 

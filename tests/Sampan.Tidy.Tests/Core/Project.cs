@@ -25,7 +25,4 @@ internal sealed record Project(
 
     /// <summary>Whether it may use dependency injection and <c>IOptions</c>.</summary>
     public bool MayInject { get; init; }
-
-    /// <summary>Projects that see its internals, besides its own tests.</summary>
-    public IReadOnlyList<string> Friends { get; init; } = [];
 }

@@ -19,50 +19,25 @@ internal static class ProjectTable
     /// <summary>All projects that may be in <c>src</c>.</summary>
     public static IReadOnlyList<Project> All { get; } =
     [
-        new("Base", ProjectKind.Pure, [])
-        {
-            Friends =
-            [
-                "Embedding.Tests", "Queue.Tests", "Server.Tests",
-                "Fuzz.Tests", "KeyValues", "Queue", "Queue.Machine", "Regions", "Regions.Machine", "Regions.Tests",
-                "Server", "Transport", Workloads, "Cli", "Client", "Commands", "Embedding", "EtcdClient",
-                "AspNetCore", "Configuration", "Lives.Tests", "Messages", "Messages.EntityFrameworkCore", "Npgsql",
-                "Quartz", "RateLimiting", "Sagas", "Services",
-            ],
-        },
+        new("Base", ProjectKind.Pure, []),
         new("Protocol", ProjectKind.Async, []) { Packages = [Protobuf, "Grpc.Tools"] },
         new("Model", ProjectKind.Pure, ["Base"]),
         new("Engine", ProjectKind.Pure, ["Base"]),
         new("Linearizability", ProjectKind.Pure, ["Base"]),
-        new("Io", ProjectKind.Io, ["Base"], FirstEventId: 1000) { Friends = ["Cli", "Embedding", "Server"] },
+        new("Io", ProjectKind.Io, ["Base"], FirstEventId: 1000),
         new("Grpc", ProjectKind.Async, [], FirstEventId: 2000)
         {
             Packages = [Protobuf, "Grpc.Tools"], IsWeb = true, MayLock = true,
-            Friends = ["Fuzz.Tests", "Server", "Server.Tests"],
         },
-        new("RocksDb", ProjectKind.Io, ["Base", "Engine", "Io"]) { Packages = ["RocksDB"], Friends = ["Regions"] },
+        new("RocksDb", ProjectKind.Io, ["Base", "Engine", "Io"]) { Packages = ["RocksDB"] },
         new("Raft", ProjectKind.Pure, ["Base", "Model"]),
         new("Mvcc", ProjectKind.Pure, ["Base", "Engine"]),
-        new("MultiRaft.Abstractions", ProjectKind.Worker, ["Base", "Model"])
-        {
-            Friends =
-            [
-                "Answers", "Client", "Fuzz.Tests", "Transport",
-                "Commands", "Embedding", "Embedding.Tests", "KeyValues", "MultiRaft", "Queue", "Regions.Machine",
-                "Store",
-            ],
-        },
-        new("MultiRaft", ProjectKind.Worker, ["Base", "Model", "Raft", "MultiRaft.Abstractions"], FirstEventId: 3000)
-        {
-            Friends = ["Embedding", "Server", "Simulation", "Store"],
-        },
-        new("Storage", ProjectKind.Worker, ["Base", "Model", "Io", "MultiRaft.Abstractions"], FirstEventId: 4000)
-        {
-            Friends = ["Server", "Store", "Fuzz.Tests"],
-        },
+        new("MultiRaft.Abstractions", ProjectKind.Worker, ["Base", "Model"]),
+        new("MultiRaft", ProjectKind.Worker, ["Base", "Model", "Raft", "MultiRaft.Abstractions"], FirstEventId: 3000),
+        new("Storage", ProjectKind.Worker, ["Base", "Model", "Io", "MultiRaft.Abstractions"], FirstEventId: 4000),
         new("Transport", ProjectKind.Async, ["Base", "Model", "MultiRaft.Abstractions"], FirstEventId: 5000)
         {
-            MayLock = true, Friends = ["Embedding", "Fuzz.Tests", "Server"],
+            MayLock = true,
         },
         new(
             "Etcd.Machine",
@@ -73,7 +48,7 @@ internal static class ProjectTable
             ProjectKind.Async,
             ["Base", "Model", "Mvcc", "MultiRaft.Abstractions", "Protocol", "Etcd.Machine"])
         {
-            Packages = [Protobuf], MayLock = true, Friends = ["Etcd", Workloads],
+            Packages = [Protobuf], MayLock = true,
         },
         new(
             "Etcd",
@@ -92,30 +67,17 @@ internal static class ProjectTable
             "Store",
             ProjectKind.Worker,
             ["Base", "Model", "Io", "Raft", "MultiRaft.Abstractions", "MultiRaft", "Storage"],
-            FirstEventId: 7000) { Friends = ["Embedding", "Server"] },
+            FirstEventId: 7000),
         new("Commands", ProjectKind.Async, ["Base", "Model", "MultiRaft.Abstractions"])
         {
             Namespace = Embedded,
             MayLock = true,
-            Friends =
-            [
-                "Lives.Tests",
-                "Answers", "AspNetCore", "Client", "ClusterTesting", "Embedding", "KeyValues", "Regions",
-                "Regions.Machine", "Regions.Tests", "Server", "Simulation", Workloads, "Queue", "Queue.Tests",
-                "Messages", "Sagas",
-            ],
         },
-        new("Placement", ProjectKind.Pure, ["Base", "Commands", "Model"])
-        {
-            Friends = ["Cli", "KeyValues", "Lives.Tests", "Queue", "Regions", "Regions.Machine", "Server"],
-        },
+        new("Placement", ProjectKind.Pure, ["Base", "Commands", "Model"]),
         new(
             "Regions.Machine",
             ProjectKind.Pure,
-            ["Base", "Commands", "Engine", "Model", "MultiRaft.Abstractions", "Placement"])
-        {
-            Friends = ["KeyValues", "Lives.Tests", "Queue", "Regions", Workloads],
-        },
+            ["Base", "Commands", "Engine", "Model", "MultiRaft.Abstractions", "Placement"]),
         new(
             "KeyValues",
             ProjectKind.Async,
@@ -123,11 +85,6 @@ internal static class ProjectTable
         {
             Namespace = Embedded,
             MayLock = true,
-            Friends =
-            [
-                "Answers", "AspNetCore", "Cli", "Client", "Lives.Tests", "Messages", "Regions", "Sagas", "Server",
-                Workloads,
-            ],
         },
         new(
             "Embedding",
@@ -141,11 +98,6 @@ internal static class ProjectTable
             Namespace = Embedded,
             Packages = [Logging],
             MayLock = true,
-            Friends =
-            [
-                "Answers", "AspNetCore", "Cli", "ClusterTesting", "Hosting", "Regions", "Regions.Tests", "Server",
-                "Server.Tests", "Queue", "Queue.Tests", "Lives.Tests",
-            ],
         },
         new(
             "Regions",
@@ -156,15 +108,11 @@ internal static class ProjectTable
             ])
         {
             Namespace = Embedded, MayLock = true,
-            Friends = ["Lives.Tests", "Cli", "Fuzz.Tests", "Queue", "Server", "Server.Tests", Workloads],
         },
         new(
             "Queue.Catalog",
             ProjectKind.Pure,
-            ["Base", "Commands", "Model"])
-        {
-            Friends = ["Lives.Tests", "Cli", "Fuzz.Tests", "Queue", "Server", "Server.Tests", Workloads],
-        },
+            ["Base", "Commands", "Model"]),
         new(
             "Queue.Machine",
             ProjectKind.Worker,
@@ -172,7 +120,6 @@ internal static class ProjectTable
         {
             // Fetches read the files on their own threads, so that they do not delay commands.
             MayLock = true,
-            Friends = ["Lives.Tests", "Cli", "Fuzz.Tests", "Queue", "Server", "Server.Tests", Workloads],
         },
         new(
             "Queue",
@@ -183,7 +130,7 @@ internal static class ProjectTable
             ],
             FirstEventId: 22000)
         {
-            IsWeb = true, MayLock = true, Friends = ["Lives.Tests", "Cli", "Fuzz.Tests", "Server", "Server.Tests"],
+            IsWeb = true, MayLock = true,
             Packages = ["K4os.Compression.LZ4.Streams", "Snappier", "ZstdSharp.Port"],
         },
         new(
@@ -192,7 +139,6 @@ internal static class ProjectTable
             ["Base", "Embedding", "Commands", "MultiRaft.Abstractions", "Model", "Io"],
             FirstEventId: 11000)
         {
-            Friends = ["Lives.Tests"],
             Namespace = Embedded,
             Packages =
             [
@@ -205,14 +151,13 @@ internal static class ProjectTable
         new("Wire", ProjectKind.Async, [])
         {
             Packages = [Protobuf, "Grpc.Core.Api", "Grpc.Tools"],
-            Friends = ["Answers", "AspNetCore", "Client", "Server", "Server.Tests"],
         },
         new(
             "Answers",
             ProjectKind.Async,
             ["Base", "Commands", "Embedding", "KeyValues", "Model", "MultiRaft.Abstractions", "Wire"])
         {
-            Packages = [Protobuf], Friends = ["AspNetCore", "Server"],
+            Packages = [Protobuf],
         },
         new(
             "AspNetCore",
@@ -236,7 +181,6 @@ internal static class ProjectTable
                 [Protobuf, .. _grpcClient, "Grpc.Net.ClientFactory", "Microsoft.Extensions.Caching.Abstractions"],
             MayLock = true,
             MayInject = true,
-            Friends = ["Services", "Cli"],
         },
         new("EtcdClient", ProjectKind.Async, ["Base", "Io", "Protocol"], FirstEventId: 12000)
         {
@@ -244,22 +188,13 @@ internal static class ProjectTable
             Packages = [Protobuf, "Grpc.Net.Client", Logging],
             MayLock = true,
             MayInject = true,
-            Friends =
-            [
-                "Alarms", "Cli", "Configuration", "Discovery", "Discovery.Server", "Kubernetes", "Kubernetes.Tests",
-                "Locks", "Npgsql", "Npgsql.Moves", "Npgsql.Tests", "Quartz", "RateLimiting", "Sagas", "Sagas.Dtm",
-                "Messages", "Messages.EntityFrameworkCore", "Npgsql.EntityFrameworkCore", "Server.Tests", "Services",
-                "Operations", Workloads,
-            ],
         },
-        new("Alarms", ProjectKind.Async, ["EtcdClient", "Locks"], FirstEventId: 19000)
+        new("Alarms", ProjectKind.Async, ["Base", "EtcdClient", "Locks"], FirstEventId: 19000)
         {
             Namespace = Embedded,
             Packages = [Logging, "Microsoft.Extensions.Hosting.Abstractions"],
             MayLock = true,
             MayInject = true,
-            Friends =
-                ["Messages", "Cli", "Kubernetes", "Operations", "Quartz", "Sagas", "Server", "Server.Tests", Workloads],
         },
         new("Configuration", ProjectKind.Async, ["Base", "EtcdClient", "Io"], FirstEventId: 13000)
         {
@@ -271,11 +206,6 @@ internal static class ProjectTable
             ],
             MayLock = true,
             MayInject = true,
-            Friends =
-            [
-                "Cli", "Kubernetes", "Kubernetes.Tests", "Load", "Npgsql", "Npgsql.Moves", "Npgsql.Tests", "Operations",
-                "Services",
-            ],
         },
         new("Npgsql", ProjectKind.Async, ["Base", "Configuration", "EtcdClient", "Io"], FirstEventId: 21000)
         {
@@ -283,7 +213,6 @@ internal static class ProjectTable
             Packages = [Logging, "Microsoft.Extensions.Hosting.Abstractions", "Npgsql", "System.IO.Hashing"],
             MayLock = true,
             MayInject = true,
-            Friends = ["Cli", "Npgsql.EntityFrameworkCore", "Npgsql.Moves"],
         },
         new("Npgsql.EntityFrameworkCore", ProjectKind.Async, ["EtcdClient", "Npgsql"])
         {
@@ -291,9 +220,13 @@ internal static class ProjectTable
             Packages = ["Microsoft.EntityFrameworkCore.Relational", "Npgsql.EntityFrameworkCore.PostgreSQL"],
             MayInject = true,
         },
-        new("Npgsql.Moves", ProjectKind.Async, ["Configuration", "EtcdClient", "Io", "Npgsql"], FirstEventId: 9000)
+        new(
+            "Npgsql.Moves",
+            ProjectKind.Async,
+            ["Base", "Configuration", "EtcdClient", "Io", "Npgsql"],
+            FirstEventId: 9000)
         {
-            Packages = [Logging, "Npgsql"], Friends = ["Cli", "Npgsql.Tests"],
+            Packages = [Logging, "Npgsql"],
         },
         new("Locks", ProjectKind.Async, ["EtcdClient"], FirstEventId: 14000)
         {
@@ -301,7 +234,6 @@ internal static class ProjectTable
             Packages = [Logging, "DistributedLock.Core", "Microsoft.Extensions.Hosting.Abstractions"],
             MayLock = true,
             MayInject = true,
-            Friends = ["RateLimiting"],
         },
         new("Discovery", ProjectKind.Async, ["Base", "EtcdClient", "Protocol"], FirstEventId: 15000)
         {
@@ -310,7 +242,6 @@ internal static class ProjectTable
             IsWeb = true,
             MayLock = true,
             MayInject = true,
-            Friends = ["Services"],
         },
         new("Discovery.Server", ProjectKind.Async, ["EtcdClient", "Protocol", "Transport"], FirstEventId: 17000)
         {
@@ -322,7 +253,6 @@ internal static class ProjectTable
             Packages = [Logging, "Microsoft.Extensions.Diagnostics.HealthChecks", "Quartz"],
             MayLock = true,
             MayInject = true,
-            Friends = ["Cli"],
         },
         new("RateLimiting", ProjectKind.Async, ["Base", "EtcdClient", "Locks"], FirstEventId: 18000)
         {
@@ -342,11 +272,6 @@ internal static class ProjectTable
             IsWeb = true,
             MayLock = true,
             MayInject = true,
-            Friends =
-            [
-                "Cli", "Messages", "Messages.EntityFrameworkCore", "Sagas.Dtm", "Sagas.EntityFrameworkCore", Workloads,
-                "Operations",
-            ],
         },
         new("Sagas.Dtm", ProjectKind.Async, ["EtcdClient", "Sagas"])
         {
@@ -365,7 +290,6 @@ internal static class ProjectTable
             FirstEventId: 24000)
         {
             Namespace = Embedded, Packages = ["Confluent.Kafka"], IsWeb = true, MayLock = true, MayInject = true,
-            Friends = ["Messages.EntityFrameworkCore"],
         },
         new(
             "Messages.EntityFrameworkCore",
@@ -399,16 +323,15 @@ internal static class ProjectTable
             ["Alarms", "Base", "Configuration", "EtcdClient", "Grpc", "Io", "Locks", "Protocol"],
             FirstEventId: 23000)
         {
-            Packages = [Protobuf, "Grpc.Tools", "YamlDotNet"], IsWeb = true, MayLock = true, Friends = ["Cli"],
+            Packages = [Protobuf, "Grpc.Tools", "YamlDotNet"], IsWeb = true, MayLock = true,
         },
-        new("Operations", ProjectKind.Async, ["Alarms", "Configuration", "EtcdClient", "Protocol", "Sagas"])
+        new("Operations", ProjectKind.Async, ["Alarms", "Base", "Configuration", "EtcdClient", "Protocol", "Sagas"])
         {
-            Packages = [Protobuf], IsWeb = true, Friends = ["Cli", "Cli.Tests", "Server", "Server.Tests"],
+            Packages = [Protobuf], IsWeb = true,
         },
         new("Testing", ProjectKind.Async, ["Base", "Model", "Io", "MultiRaft.Abstractions", "Engine"])
         {
             MayLock = true,
-            Friends = ["Lives.Tests"],
         },
         new(
             "Server",
@@ -421,7 +344,6 @@ internal static class ProjectTable
             ],
             FirstEventId: 8000)
         {
-            Friends = ["Lives.Tests"],
             Packages = [Protobuf, "YamlDotNet"], IsWeb = true, MayLock = true, MayInject = true,
         },
         new(
@@ -430,7 +352,7 @@ internal static class ProjectTable
             [
                 "Store", "Testing", "Linearizability", "Base", "Model", "Io", "Raft", "Commands",
                 "MultiRaft.Abstractions", "MultiRaft", "Storage",
-            ]) { Friends = ["ClusterTesting", "Lives.Tests", Workloads] },
+            ]),
         new(
             Workloads,
             ProjectKind.Worker,
@@ -466,7 +388,6 @@ internal static class ProjectTable
             ],
             IsWeb = true,
             MayLock = true,
-            Friends = ["Lives.Tests", "Kubernetes.Tests", "Npgsql.Tests", "Server.Tests"],
         },
         new("Aspire.Hosting", ProjectKind.Async, ["Cli"])
         {

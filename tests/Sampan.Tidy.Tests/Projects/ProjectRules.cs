@@ -62,19 +62,19 @@ internal static class ProjectRules
             yield return $"{project.Path}: may not use {framework}";
         }
 
-        // The assembly of Cli has the name of its command. Most tests are in one project for the whole folder.
-        var friends = row.Friends.Select(friend => friend == "Cli" ? "sampan" : $"Sampan.{friend}")
-            .Append($"{project.Name}.Tests")
-            .Append($"Sampan.{project.Path.Split('/')[1]}.Tests");
-        foreach (var friend in project.Friends.Except(friends, StringComparer.OrdinalIgnoreCase))
-        {
-            yield return $"{project.Path}: {friend} may not see its internals";
-        }
-
         if (project.Property("DisableTransitiveProjectReferences") is not null)
         {
             yield return $"{project.Path}: only Directory.Build.props may set DisableTransitiveProjectReferences";
         }
+    }
+
+    /// <summary>A project shows its internals only to projects that reference it.</summary>
+    public static IEnumerable<string> Friends(ProjectFile project, IEnumerable<ProjectFile> all)
+    {
+        var users = all.Where(other => other.ProjectReferences.Contains(project.Name, StringComparer.Ordinal))
+            .Select(other => other.Property("AssemblyName") ?? other.Name);
+        return project.Friends.Except(users, StringComparer.Ordinal)
+            .Select(friend => $"{project.Path}: {friend} does not reference it, so it may not see its internals");
     }
 
     /// <summary>A project of <c>src</c> uses only the code of its own folder and of the folders before it.</summary>

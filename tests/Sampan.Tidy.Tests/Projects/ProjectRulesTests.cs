@@ -11,6 +11,21 @@ public sealed class ProjectRulesTests
             Checkout.Projects.Where(project => project.SourceProject is not null).SelectMany(ProjectRules.Rights));
 
     [Fact]
+    public void Projects_show_their_internals_only_to_their_users() =>
+        FindingAssert.None(Checkout.Projects.Where(project => project.SourceProject is not null)
+            .SelectMany(project => ProjectRules.Friends(project, Checkout.Projects)));
+
+    [Fact]
+    public void Friend_without_a_reference_is_reported()
+    {
+        var raft = Project(
+            "src/engine/Sampan.Raft/Sampan.Raft.csproj",
+            """<Project><ItemGroup><InternalsVisibleTo Include="Sampan.Io" /></ItemGroup></Project>""");
+        var io = Project("src/engine/Sampan.Io/Sampan.Io.csproj", "<Project />");
+        Assert.Single(ProjectRules.Friends(raft, [io]));
+    }
+
+    [Fact]
     public void Folders_use_each_other_in_one_direction() =>
         FindingAssert.None(
             Checkout.Projects.Where(project => project.SourceProject is not null).SelectMany(ProjectRules.Direction));
@@ -75,8 +90,6 @@ public sealed class ProjectRulesTests
                 <ProjectReference Include="..\Sampan.Storage\Sampan.Storage.csproj" />
                 <PackageReference Include="Npgsql" />
                 <FrameworkReference Include="Microsoft.AspNetCore.App" />
-                <InternalsVisibleTo Include="Sampan.Raft.Tests" />
-                <InternalsVisibleTo Include="Sampan.MultiRaft" />
               </ItemGroup>
             </Project>
             """;
@@ -86,7 +99,6 @@ public sealed class ProjectRulesTests
                 "src/engine/Sampan.Raft/Sampan.Raft.csproj: may not reference Sampan.Storage",
                 "src/engine/Sampan.Raft/Sampan.Raft.csproj: may not use the package Npgsql",
                 "src/engine/Sampan.Raft/Sampan.Raft.csproj: may not use Microsoft.AspNetCore.App",
-                "src/engine/Sampan.Raft/Sampan.Raft.csproj: Sampan.MultiRaft may not see its internals",
                 "src/engine/Sampan.Raft/Sampan.Raft.csproj: only Directory.Build.props may set "
                 + "DisableTransitiveProjectReferences",
             ],

@@ -6,8 +6,8 @@ using Sampan.Tidy.Tests.Core;
 namespace Sampan.Tidy.Tests.Surface;
 
 /// <summary>
-/// Divides the public types of the libraries into the API that applications use, and the types that are public only
-/// because another project of this repository needs them.
+/// Divides the public types of the libraries into the API that applications use, and the types that must be
+/// internal.
 /// </summary>
 internal static class UserApi
 {
@@ -20,13 +20,11 @@ internal static class UserApi
         "GroupClient", "StateSimulation",
     ];
 
-    // No application can reference the CLI, because its package is a tool.
-    private static readonly ApiTypes _types =
-        new(Checkout.Files.Where(file => file.SourceProject is not (null or "Cli")));
+    private static readonly ApiTypes _types = new(Checkout.Files.Where(file => file.SourceProject is not null));
 
     /// <summary>The declarations of the types that applications use.</summary>
     public static IReadOnlyList<(SourceFile File, MemberDeclarationSyntax Syntax)> Used { get; } =
-        _types.ReachedFrom(Applications(), IsEntryPoint);
+        _types.ReachedFrom(Applications(), (_, type) => IsEntryPoint(type));
 
     /// <summary>The declarations of all other public types.</summary>
     public static IReadOnlyList<(SourceFile File, MemberDeclarationSyntax Syntax)> Unused { get; } =
@@ -40,12 +38,11 @@ internal static class UserApi
                 || method.ParameterList.Parameters.Any(parameter => parameter.Modifiers.Any(SyntaxKind.ThisKeyword)))
             .Select(method => method.Identifier.Text);
 
-    // Applications import the namespace Sampan, and call extension methods without naming their class. The extension
-    // methods of Sampan.Grpc are for Sampan's own server.
-    private static bool IsEntryPoint(SourceFile file, MemberDeclarationSyntax type) =>
+    // Applications import the namespace Sampan, and call extension methods without naming their class.
+    private static bool IsEntryPoint(MemberDeclarationSyntax type) =>
         _entryPoints.Contains(Words.TypeName.Of(type), StringComparer.Ordinal)
         || (type.Parent is BaseNamespaceDeclarationSyntax space && space.Name.ToString() == "Sampan")
-        || (file.SourceProject != "Grpc" && ExtensionMethods(type).Any());
+        || ExtensionMethods(type).Any();
 
     private static IEnumerable<SourceFile> Applications() => Checkout.Paths
         .Where(path => path.StartsWith("samples/", StringComparison.Ordinal)

@@ -197,7 +197,7 @@ public sealed class CoreRegressionTests
     [InlineData(0, 0UL, ProposeStatus.InvalidChange)]
     [InlineData(1, 5UL, ProposeStatus.LearnerNotReady)]
     [InlineData(1, 0UL, ProposeStatus.Accepted)]
-    public void AChangeThatLeavesNobodyWhoCanLeadIsRefused(int priority, ulong needs, ProposeStatus expected)
+    internal void AChangeThatLeavesNobodyWhoCanLeadIsRefused(int priority, ulong needs, ProposeStatus expected)
     {
         var lone = new Lone(state: ReplicaState.Bootstrap(Configuration.Of(
             [Cluster.MemberOf(1), Cluster.MemberOf(2, priority)], [])));

@@ -384,7 +384,7 @@ public sealed class EtcdMachineTests
     [InlineData(4, 0, 3, EtcdError.TooManyOperations)]
     [InlineData(2, 1, 3, EtcdError.None)]
     [InlineData(2, 2, 3, EtcdError.TooManyOperations)]
-    public void Operations_are_counted_with_what_is_nested(int outer, int inner, int max, EtcdError expected)
+    internal void Operations_are_counted_with_what_is_nested(int outer, int inner, int max, EtcdError expected)
     {
         var txn = new TxnRequest();
         for (var i = 0; i < outer; i++)

@@ -38,7 +38,7 @@ public sealed class FailureTests
     [InlineData(RaftErrorCode.TooLarge, GrpcStatusCode.InvalidArgument, "etcdserver: request is too large")]
     [InlineData(RaftErrorCode.ReadFailed, GrpcStatusCode.Unknown, "etcdserver: the read failed")]
     [InlineData(RaftErrorCode.NotLeader, GrpcStatusCode.FailedPrecondition, "etcdserver: not leader")]
-    public async Task What_was_not_applied_is_told_so(RaftErrorCode raft, GrpcStatusCode code, string text)
+    internal async Task What_was_not_applied_is_told_so(RaftErrorCode raft, GrpcStatusCode code, string text)
     {
         _services.Group.Failure = () => new RaftException(raft, RequestOutcome.NotApplied, "as ordered");
         (await _services.EndAsync(_services.CallAsync("KV/Put", Put("k", "v")))).IsRefused(code, text);

@@ -11,7 +11,7 @@ public sealed class CheckpointTests
     [InlineData(CrashPoint.Midway, false)]
     [InlineData(CrashPoint.After, false)]
     [InlineData(CrashPoint.After, true)]
-    public void Power_cut_at_any_call_loses_nothing_that_was_reported_as_durable(CrashPoint point, bool isKilledFirst)
+    internal void Power_cut_at_any_call_loses_nothing_that_was_reported_as_durable(CrashPoint point, bool isKilledFirst)
     {
         var log = TestReplica.RandomLog(2, 40);
         using var expected = new TestReplica();
@@ -141,7 +141,7 @@ public sealed class CheckpointTests
     [InlineData(FileCallKind.SyncData)]
     [InlineData(FileCallKind.Sync)]
     [InlineData(FileCallKind.SyncDirectory)]
-    public void Failed_sync_stops_the_store_and_is_not_repeated(FileCallKind kind)
+    internal void Failed_sync_stops_the_store_and_is_not_repeated(FileCallKind kind)
     {
         using var replica = new TestReplica();
         replica.Append(new TestBatch(1));

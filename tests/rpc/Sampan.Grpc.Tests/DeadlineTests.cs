@@ -75,7 +75,7 @@ public sealed class DeadlineTests
     [InlineData("0n", GrpcStatusCode.DeadlineExceeded)]
     [InlineData("soon", GrpcStatusCode.Internal)]
     [Trait("Level", "Slow")]
-    public async Task A_bad_deadline_reaches_no_handler(string timeout, GrpcStatusCode expected)
+    internal async Task A_bad_deadline_reaches_no_handler(string timeout, GrpcStatusCode expected)
     {
         await using var server = await ParrotServer.StartAsync(
             parrot => parrot.Unary<Phrase, Phrase>("Say", (_, _) => throw new InvalidOperationException("reached")));

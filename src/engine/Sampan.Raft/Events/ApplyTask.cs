@@ -1,11 +1,9 @@
-using System.ComponentModel;
 using Sampan.Model;
 
 namespace Sampan.Raft.Events;
 
 /// <summary>Input for a state machine, in this order: a snapshot, committed entries, answered reads.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class ApplyTask
+internal sealed class ApplyTask
 {
     internal ApplyTask(GroupId group) => Group = group;
 

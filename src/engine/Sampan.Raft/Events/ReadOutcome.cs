@@ -1,10 +1,7 @@
-using System.ComponentModel;
-
 namespace Sampan.Raft.Events;
 
 /// <summary>How a read index request ended.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum ReadOutcome : byte
+internal enum ReadOutcome : byte
 {
     /// <summary>A quorum confirmed the leader after the request: the index is safe to read at.</summary>
     Confirmed = 0,

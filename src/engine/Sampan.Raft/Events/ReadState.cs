@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using Sampan.Model;
 
 namespace Sampan.Raft.Events;
@@ -7,5 +6,4 @@ namespace Sampan.Raft.Events;
 /// The end of a read that <see cref="RaftReplica.ReadIndex"/> accepted. Where it is confirmed, the read may be answered
 /// once the state machine has applied <paramref name="Index"/>.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct ReadState(ReadTicket Ticket, ReadOutcome Outcome, ulong Index);
+internal readonly record struct ReadState(ReadTicket Ticket, ReadOutcome Outcome, ulong Index);

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using Sampan.Model;
 
 namespace Sampan.Raft.Events;
@@ -7,8 +6,7 @@ namespace Sampan.Raft.Events;
 /// The output of one round of a replica, taken by <see cref="RaftReplica.TakeReady"/>. Each part then has one owner.
 /// The object can be reused for the next <see cref="Ready"/> of any replica after its parts were handed on.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class Ready
+internal sealed class Ready
 {
     /// <summary>
     /// Messages that claim only durable state (term, vote, index). They are sent now, before the write of this

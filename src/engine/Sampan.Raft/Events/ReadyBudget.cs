@@ -1,5 +1,3 @@
-using System.ComponentModel;
-
 namespace Sampan.Raft.Events;
 
 /// <summary>How much one Ready may carry.</summary>
@@ -11,8 +9,7 @@ namespace Sampan.Raft.Events;
 /// <param name="EndOfRound">
 /// Whether the group's mailbox is empty. If so, the leader notifies followers of a new commit index (O24).
 /// </param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct ReadyBudget(long PersistBytes, int ApplyEntriesMax, bool EndOfRound)
+internal readonly record struct ReadyBudget(long PersistBytes, int ApplyEntriesMax, bool EndOfRound)
 {
     /// <summary>The log is short of disk space: terms, votes and snapshots are persisted, entries are not.</summary>
     public bool IsWithoutEntries { get; init; }

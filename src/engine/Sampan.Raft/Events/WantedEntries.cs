@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using Sampan.Model;
 
 namespace Sampan.Raft.Events;
@@ -7,5 +6,4 @@ namespace Sampan.Raft.Events;
 /// Entries that a leader must send to <paramref name="Peer"/> and that are not in memory. At most one is outstanding
 /// for a peer; it is answered by <see cref="RaftReplica.EntriesAvailable"/>, on failure too.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct WantedEntries(ReplicaId Peer, IndexRange Range);
+internal readonly record struct WantedEntries(ReplicaId Peer, IndexRange Range);

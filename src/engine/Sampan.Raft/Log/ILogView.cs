@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using Sampan.Model;
 
 namespace Sampan.Raft.Log;
@@ -7,8 +6,7 @@ namespace Sampan.Raft.Log;
 /// The part of a group's log that is in memory. The host implements it. It must contain an entry from the time that the
 /// entry is handed out in a <see cref="PersistTask"/> until that task is reported durable.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface ILogView
+internal interface ILogView
 {
     /// <summary>
     /// Appends to <paramref name="into"/> the entries from the first index of <paramref name="range"/> on, as far as

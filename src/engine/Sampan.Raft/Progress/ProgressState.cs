@@ -1,10 +1,7 @@
-using System.ComponentModel;
-
 namespace Sampan.Raft.Progress;
 
 /// <summary>How the leader replicates the log to one member.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum ProgressState : byte
+internal enum ProgressState : byte
 {
     /// <summary>The end of its log is unknown: one append at a time until it answers.</summary>
     Probe = 0,

@@ -1,6 +1,5 @@
 using System.Buffers;
 using System.Buffers.Binary;
-using System.ComponentModel;
 using Sampan.Base;
 using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
@@ -12,8 +11,7 @@ namespace Sampan.Storage.Backups;
 /// Encodes a frozen state as a backup file (docs/internals/disk-format.md, Backup files). The manifest comes last, so
 /// that the state is written once, and is never in memory as a whole. One thread at a time.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class BackupEncoder : IDisposable
+internal sealed class BackupEncoder : IDisposable
 {
     private const int PartBytesMax = 256 * 1024;
 

@@ -1,5 +1,4 @@
 using System.Buffers.Binary;
-using System.ComponentModel;
 using Sampan.Base;
 using Sampan.Io;
 using Sampan.Model;
@@ -12,8 +11,7 @@ namespace Sampan.Storage.Backups;
 /// Reads the state of a group from a backup file, and verifies its checksums. The content can be written once. One
 /// thread at a time.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class BackupFile : ISnapshotWriter
+internal sealed class BackupFile : ISnapshotWriter
 {
     private const int PartBytes = 256 * 1024;
 

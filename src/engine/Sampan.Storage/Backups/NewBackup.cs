@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using Sampan.Io;
 using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
@@ -9,8 +8,7 @@ namespace Sampan.Storage.Backups;
 /// Receives a backup into a file. It gets its name when it is complete, correct and durable, so a failure leaves an
 /// earlier file as it was. Of two that overlap, the earlier one fails. One thread at a time.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class NewBackup : IDisposable
+internal sealed class NewBackup : IDisposable
 {
     private const string Suffix = ".sampan-part";
 

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using Sampan.Base;
 using Sampan.Io;
 using Sampan.Storage.Recovery;
@@ -9,8 +8,7 @@ namespace Sampan.Storage.Identity;
 /// The data directory of a store, locked for this process. It contains the identity (<c>store.json</c>), the log and
 /// the snapshots. Opened before all other parts of the store, and disposed after them.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class StoreDirectory : IDisposable
+internal sealed class StoreDirectory : IDisposable
 {
     /// <summary>The file that contains the identity of a data directory.</summary>
     public const string IdentityName = "store.json";

@@ -1,10 +1,7 @@
-using System.ComponentModel;
-
 namespace Sampan.Storage.Identity;
 
 /// <summary>The reason why a data directory is not opened.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum StoreRefusal
+internal enum StoreRefusal
 {
     /// <summary>Its identity cannot be read.</summary>
     Damaged = 0,

@@ -1,10 +1,7 @@
-using System.ComponentModel;
-
 namespace Sampan.Storage.Identity;
 
 /// <summary>A data directory was not opened. The message tells the operator why, and what to do.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class StoreRefusedException : Exception
+internal sealed class StoreRefusedException : Exception
 {
     /// <summary>Creates an exception without a message.</summary>
     public StoreRefusedException()

@@ -1,10 +1,7 @@
-using System.ComponentModel;
-
 namespace Sampan.Storage.Log;
 
 /// <summary>The result of inspecting a batch or a sync marker.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record BatchReport
+internal sealed record BatchReport
 {
     /// <summary>The kind of the header.</summary>
     public required HeaderKind Kind { get; init; }

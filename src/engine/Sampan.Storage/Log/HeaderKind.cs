@@ -1,10 +1,7 @@
-using System.ComponentModel;
-
 namespace Sampan.Storage.Log;
 
 /// <summary>The kind of a block that starts with a header. The values are part of the disk format.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum HeaderKind : byte
+internal enum HeaderKind : byte
 {
     /// <summary>The first block of a segment. Its batch number is that of the first batch in the segment.</summary>
     Segment = 1,

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
 
@@ -8,8 +7,7 @@ namespace Sampan.Storage.Log;
 /// The contents of a log that was read without changing it: the state that a start would find, and the entries. The
 /// files stay open until it is disposed. Must be used by one thread at a time.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class LogContents : IDisposable
+internal sealed class LogContents : IDisposable
 {
     private readonly RecoveredLog? _found;
 

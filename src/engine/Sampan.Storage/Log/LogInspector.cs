@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using Sampan.Io;
 using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
@@ -9,8 +8,7 @@ namespace Sampan.Storage.Log;
 /// Inspects a log without writing to it, even if it is damaged and a start would refuse it. Must not be used while a
 /// store has the log open.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class LogInspector
+internal sealed class LogInspector
 {
     private readonly IFileSystem _files;
     private readonly string _directory;

@@ -1,11 +1,9 @@
-using System.ComponentModel;
 using Sampan.Model;
 
 namespace Sampan.Storage.Log;
 
 /// <summary>The options of a store's log.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record LogOptions
+internal sealed record LogOptions
 {
     /// <summary>
     /// The number of preallocated segments that are kept ready while the disk has space, so that an append never

@@ -1,10 +1,7 @@
-using System.ComponentModel;
-
 namespace Sampan.Storage.Log;
 
 /// <summary>The result of one step of the preparation of segments.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum PreallocationStatus
+internal enum PreallocationStatus
 {
     /// <summary>Enough segments are ready.</summary>
     Ready = 0,

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using Sampan.MultiRaft.Abstractions;
 
 namespace Sampan.Storage.Log;
@@ -7,8 +6,7 @@ namespace Sampan.Storage.Log;
 /// The kind of a record in a batch. The values are part of the disk format. From 16 on, it is a
 /// <see cref="StoreRecordKind"/> plus 16.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum RecordKind : byte
+internal enum RecordKind : byte
 {
     /// <summary>The term, the vote and the commit index of a group.</summary>
     HardState = 1,

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using Sampan.Model;
 
 namespace Sampan.Storage.Log;
@@ -7,6 +6,5 @@ namespace Sampan.Storage.Log;
 /// The result of inspecting a record. <paramref name="Position"/> is that of an entry, otherwise zero.
 /// <paramref name="OffsetBytes"/> is relative to the start of the file.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct RecordReport(
+internal readonly record struct RecordReport(
     RecordKind Kind, GroupId Group, LogId Position, long OffsetBytes, int LengthBytes);

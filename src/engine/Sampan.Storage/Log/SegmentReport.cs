@@ -1,10 +1,7 @@
-using System.ComponentModel;
-
 namespace Sampan.Storage.Log;
 
 /// <summary>The result of inspecting a segment.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record SegmentReport
+internal sealed record SegmentReport
 {
     /// <summary>The number of the segment.</summary>
     public required ulong Sequence { get; init; }

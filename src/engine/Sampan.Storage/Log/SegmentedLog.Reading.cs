@@ -7,7 +7,7 @@ namespace Sampan.Storage.Log;
 /// <summary>
 /// Reads entries on any thread, and copies live entries of the oldest segment to the newest one on the writer's thread.
 /// </summary>
-public sealed partial class SegmentedLog
+internal sealed partial class SegmentedLog
 {
     private const int ReadBytesMax = 1024 * 1024;
 

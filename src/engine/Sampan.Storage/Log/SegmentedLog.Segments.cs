@@ -6,7 +6,7 @@ using Sampan.Storage.Identity;
 namespace Sampan.Storage.Log;
 
 /// <summary>Opens and recycles segments, and makes the recovered log durable.</summary>
-public sealed partial class SegmentedLog
+internal sealed partial class SegmentedLog
 {
     // An existing directory is synced too: after a killed process, its name may only be in the page cache, and
     // everything in the directory depends on it.

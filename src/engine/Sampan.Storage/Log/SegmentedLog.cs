@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using Sampan.Base;
 using Sampan.Io;
 using Sampan.Model;
@@ -43,8 +42,7 @@ namespace Sampan.Storage.Log;
 /// there.</item>
 /// </list>
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed partial class SegmentedLog : ILogStorage, IDisposable
+internal sealed partial class SegmentedLog : ILogStorage, IDisposable
 {
     private const int ForwardBytes = 256 * 1024;
     private const int ForwardLooksMax = 64 * 1024;

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Storage.Backups;
@@ -6,8 +5,7 @@ using Sampan.Storage.Backups;
 namespace Sampan.Storage.Recovery;
 
 /// <summary>A group that begins with a given state.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class FirstGroup
+internal sealed class FirstGroup
 {
     /// <summary>
     /// Returns a group that continues from a backup. Term and index are raised by a number that is larger than the

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using System.Text;
 using Sampan.Io;
 using Sampan.Model;
@@ -19,8 +18,7 @@ namespace Sampan.Storage.Recovery;
 /// <see cref="StorageFullException"/> if the disk fails. Then nothing is left of the new store. After a crash, the
 /// directory has no identity, so no store starts in it, and it can be written again.
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class FirstState
+internal sealed class FirstState
 {
     /// <summary>
     /// The file that names the origin of the state. In a cluster of etcd's members, their IDs depend on it, so that

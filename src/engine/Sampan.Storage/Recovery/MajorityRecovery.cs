@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using Sampan.Io;
 using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
@@ -17,8 +16,7 @@ namespace Sampan.Storage.Recovery;
 /// if its identity is not valid, <see cref="StorageDamagedException"/> for a log that a start would refuse, and
 /// <see cref="FileSystemException"/> if the disk fails. One caller at a time.
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class MajorityRecovery
+internal sealed class MajorityRecovery
 {
     // The log is opened only to write one small entry per group.
     private const int EntryBytesMax = 4096;

@@ -1,12 +1,10 @@
-using System.ComponentModel;
 using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
 
 namespace Sampan.Storage.Recovery;
 
 /// <summary>The state of a group on this store, and the planned recovery.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record RecoveryOfGroup
+internal sealed record RecoveryOfGroup
 {
     /// <summary>The state of the group in the log.</summary>
     public required RecoveredGroup Found { get; init; }

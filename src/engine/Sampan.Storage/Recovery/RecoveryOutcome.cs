@@ -1,10 +1,7 @@
-using System.ComponentModel;
-
 namespace Sampan.Storage.Recovery;
 
 /// <summary>The result of a recovery for one group.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum RecoveryOutcome
+internal enum RecoveryOutcome
 {
     /// <summary>The replica on this store becomes the only member.</summary>
     Recovered = 0,

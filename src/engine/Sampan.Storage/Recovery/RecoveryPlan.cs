@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using System.Runtime.InteropServices;
 using Sampan.Base;
 using Sampan.Model;
@@ -25,8 +24,7 @@ namespace Sampan.Storage.Recovery;
 /// interrupted recovery can be repeated: completed groups are not changed again.
 /// </para>
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class RecoveryPlan
+internal sealed class RecoveryPlan
 {
     private readonly IReadOnlyList<StoreRecord> _records;
 

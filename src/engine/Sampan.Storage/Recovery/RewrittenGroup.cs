@@ -5,8 +5,7 @@ using Sampan.MultiRaft.Abstractions;
 namespace Sampan.Storage.Recovery;
 
 /// <summary>
-/// Replaces the log of a recovered group by a snapshot with a changed state. Members of any release can install it,
-/// whereas an earlier release would skip a new command, and so get another state.
+/// Replaces the log of a recovered group by a snapshot with a changed state.
 /// </summary>
 internal sealed class RewrittenGroup(RecoveredGroup group, ILogStorage log, ISnapshotStorage snapshots)
 {

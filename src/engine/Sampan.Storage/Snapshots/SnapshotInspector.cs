@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using System.Globalization;
 using Sampan.Io;
 using Sampan.Model;
@@ -10,8 +9,7 @@ namespace Sampan.Storage.Snapshots;
 /// Inspects the snapshots of a store. Reads all their bytes and changes nothing, even if a start would delete them or
 /// move them aside. Must not be used while a store uses the directory.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class SnapshotInspector
+internal sealed class SnapshotInspector
 {
     private readonly IFileSystem _files;
     private readonly string _root;

@@ -1,12 +1,10 @@
-using System.ComponentModel;
 using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
 
 namespace Sampan.Storage.Snapshots;
 
 /// <summary>The result of inspecting a snapshot's directory.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record SnapshotReport
+internal sealed record SnapshotReport
 {
     /// <summary>The group.</summary>
     public required GroupId Group { get; init; }

@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using System.ComponentModel;
 using System.Globalization;
 using Sampan.Io;
 using Sampan.Model;
@@ -26,8 +25,7 @@ namespace Sampan.Storage.Snapshots;
 /// disposed. A <see cref="FileSystemException"/> stops the store.
 /// </para>
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class SnapshotStorage : ISnapshotStorage
+internal sealed class SnapshotStorage : ISnapshotStorage
 {
     private readonly IFileSystem _files;
     private readonly string _root;

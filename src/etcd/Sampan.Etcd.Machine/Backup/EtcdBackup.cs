@@ -1,5 +1,4 @@
 using System.Buffers.Binary;
-using System.ComponentModel;
 using Google.Protobuf;
 using Sampan.Etcd.Machine.Leases;
 using Sampan.Etcd.Machine.Users;
@@ -14,8 +13,7 @@ namespace Sampan.Etcd.Machine.Backup;
 /// it. The key that signs tokens is not part of it, because who can read a backup must not be able to log in. Any
 /// thread can use it, but only one at a time. Dispose it when it is no longer in use.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class EtcdBackup : IDisposable
+internal sealed class EtcdBackup : IDisposable
 {
     private const int PartBytes = 64 * 1024;
 

@@ -1,10 +1,7 @@
-using System.ComponentModel;
-
 namespace Sampan.Etcd.Machine.Backup;
 
 /// <summary>The bytes of a snapshot file.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface IBackupSource
+internal interface IBackupSource
 {
     /// <summary>The size of the data, without a checksum after it.</summary>
     long LengthBytes { get; }

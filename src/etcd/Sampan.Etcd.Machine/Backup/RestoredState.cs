@@ -1,5 +1,4 @@
 using System.Buffers.Binary;
-using System.ComponentModel;
 using System.Text;
 using System.Text.Unicode;
 using Google.Protobuf;
@@ -20,8 +19,7 @@ namespace Sampan.Etcd.Machine.Backup;
 /// <summary>
 /// The state in a snapshot of Sampan or etcd, for the first snapshot of a new cluster. Equal files give equal states.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class RestoredState
+internal sealed class RestoredState
 {
     // A new group's first entry, which its first snapshot covers.
     private const ulong FirstIndex = 1;

@@ -1,10 +1,7 @@
-using System.ComponentModel;
-
 namespace Sampan.Etcd.Machine.Keys;
 
 /// <summary>A transaction in the bytes of a command, without a copy.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly ref struct BoundedTxn
+internal readonly ref struct BoundedTxn
 {
     internal BoundedTxn(long keysMax, ReadOnlySpan<byte> message)
     {

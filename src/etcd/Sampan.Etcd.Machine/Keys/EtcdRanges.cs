@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using Google.Protobuf;
 using Sampan.Base;
 using Sampan.Etcd.Machine.Messages;
@@ -10,8 +9,7 @@ namespace Sampan.Etcd.Machine.Keys;
 /// Converts etcd's ranges: a key and an end. Without an end, the range is this key. An end that is one zero byte means
 /// no upper limit.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class EtcdRanges
+internal static class EtcdRanges
 {
     private static readonly byte[] _zeroByteEnd = [(RangeRequest.RangeEndFieldNumber << 3) | 2, 1, 0];
 

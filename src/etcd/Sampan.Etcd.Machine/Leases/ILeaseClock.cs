@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using Sampan.Etcd.Machine.Watches;
 
 namespace Sampan.Etcd.Machine.Leases;
@@ -7,8 +6,7 @@ namespace Sampan.Etcd.Machine.Leases;
 /// Receives every change of the leases that this store applies, in order, so that it can keep their deadlines. The
 /// rules are those of <see cref="IRevisionObserver"/>. On the leader, it also answers queries about the deadlines.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface ILeaseClock
+internal interface ILeaseClock
 {
     /// <summary>The leases are now exactly these: the state is new, or a snapshot replaced it.</summary>
     void OnReset(IReadOnlyList<LeaseRecord> leases);

@@ -1,5 +1,4 @@
 using System.Buffers.Binary;
-using System.ComponentModel;
 using Sampan.Etcd.Machine.Messages;
 
 namespace Sampan.Etcd.Machine.Leases;
@@ -8,8 +7,7 @@ namespace Sampan.Etcd.Machine.Leases;
 /// The bytes of commands and queries for many leases, and of their results. All numbers are little-endian and have 8
 /// bytes.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class LeaseCodec
+internal static class LeaseCodec
 {
     private const int NumberBytes = sizeof(long);
     private const int ExpiredBytes = 2 * NumberBytes;

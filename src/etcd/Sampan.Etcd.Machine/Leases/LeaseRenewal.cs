@@ -1,5 +1,3 @@
-using System.ComponentModel;
-
 namespace Sampan.Etcd.Machine.Leases;
 
 /// <summary>The response to a renewal.</summary>
@@ -8,8 +6,7 @@ namespace Sampan.Etcd.Machine.Leases;
 /// <param name="Ttls">
 /// The time to live of each lease in seconds; 0 if it does not exist; or <see cref="NeedsLog"/>.
 /// </param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct LeaseRenewal(long Revision, ulong Term, ReadOnlyMemory<long> Ttls)
+internal readonly record struct LeaseRenewal(long Revision, ulong Term, ReadOnlyMemory<long> Ttls)
 {
     /// <summary>
     /// The leader has already proposed the end of the lease. So the renewal needs an entry too, and the one that is

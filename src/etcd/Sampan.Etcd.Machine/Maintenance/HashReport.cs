@@ -1,5 +1,4 @@
 using System.Buffers.Binary;
-using System.ComponentModel;
 
 namespace Sampan.Etcd.Machine.Maintenance;
 
@@ -13,8 +12,7 @@ namespace Sampan.Etcd.Machine.Maintenance;
 /// The last compacted revision at that time. Hashes with different ones cannot be compared.
 /// </param>
 /// <param name="Hash">The hash, as <c>HashKV</c> returns it.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct HashReport(ulong Member, long Revision, long CompactRevision, uint Hash)
+internal readonly record struct HashReport(ulong Member, long Revision, long CompactRevision, uint Hash)
 {
     private const int Bytes = (3 * sizeof(long)) + sizeof(uint);
 

@@ -1,12 +1,10 @@
-using System.ComponentModel;
 using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
 
 namespace Sampan.Etcd.Machine.Maintenance;
 
 /// <summary>Reads how much of a replica's data is history.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class HistorySize : IStateReader
+internal sealed class HistorySize : IStateReader
 {
     /// <summary>The size that the quota limits.</summary>
     public long DataBytes { get; private set; }

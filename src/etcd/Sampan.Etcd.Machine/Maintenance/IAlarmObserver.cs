@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using Sampan.Etcd.Machine.Watches;
 using Sampan.Protocol.Etcd;
 
@@ -8,8 +7,7 @@ namespace Sampan.Etcd.Machine.Maintenance;
 /// Receives the alarms that requests have activated, after each change. The rules are those of
 /// <see cref="IRevisionObserver"/>.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface IAlarmObserver
+internal interface IAlarmObserver
 {
     /// <summary>These alarms are active now.</summary>
     void OnChange(IReadOnlyList<AlarmMember> alarms);

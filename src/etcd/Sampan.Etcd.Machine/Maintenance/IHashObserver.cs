@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using Sampan.Etcd.Machine.Watches;
 
 namespace Sampan.Etcd.Machine.Maintenance;
@@ -7,8 +6,7 @@ namespace Sampan.Etcd.Machine.Maintenance;
 /// Receives the hashes that members report, in the order of the log. The rules are those of
 /// <see cref="IRevisionObserver"/>.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface IHashObserver
+internal interface IHashObserver
 {
     /// <summary>A member has reported the hash of its keys.</summary>
     void OnReport(HashReport report);

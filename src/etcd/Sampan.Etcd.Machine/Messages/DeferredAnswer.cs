@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using Sampan.Mvcc;
 
 namespace Sampan.Etcd.Machine.Messages;
@@ -7,8 +6,7 @@ namespace Sampan.Etcd.Machine.Messages;
 /// An answer that the caller builds itself from a frozen view, so that the state machine can continue to apply
 /// commands. Used once, by any thread. The caller must dispose it.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class DeferredAnswer : IDisposable
+internal sealed class DeferredAnswer : IDisposable
 {
     private readonly MvccView? _view;
     private readonly Func<SizedAnswer> _read;

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using Google.Protobuf.Collections;
 using Sampan.Etcd.Machine.Keys;
 using Sampan.Protocol.Etcd;
@@ -9,8 +8,7 @@ namespace Sampan.Etcd.Machine.Messages;
 /// Checks that do not need the data of the store. The services run them before they propose a request. The state
 /// machine repeats them, because the log may contain commands of other versions.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class RequestChecks
+internal static class RequestChecks
 {
     // The data of a key besides its name and value, as etcd estimates it for its quota.
     private const int KeyCostBytes = 256;

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using Google.Protobuf;
 using Sampan.Protocol.Etcd;
 
@@ -8,8 +7,7 @@ namespace Sampan.Etcd.Machine.Messages;
 /// Parsers of client requests. They drop unknown fields: the generated code would keep them, which needs up to fifty
 /// times their size, and nothing reads them.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class RequestParsers
+internal static class RequestParsers
 {
     /// <summary>Parses range requests.</summary>
     public static MessageParser<RangeRequest> Range { get; } = Lean(RangeRequest.Parser);

@@ -1,12 +1,9 @@
-using System.ComponentModel;
-
 namespace Sampan.Etcd.Machine.Messages;
 
 /// <summary>
 /// A result that is not encoded yet. Its size is known, so that the caller can first reserve memory for it.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class SizedAnswer
+internal sealed class SizedAnswer
 {
     private readonly Func<byte[]> _write;
 

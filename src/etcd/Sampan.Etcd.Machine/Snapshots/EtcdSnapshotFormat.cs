@@ -10,8 +10,7 @@ namespace Sampan.Etcd.Machine.Snapshots;
 /// version (1), number of leases (8); then of each, by ascending ID, its ID (8), time to live in seconds (8) and the
 /// log index of its last renewal (8). The file <c>auth</c> exists only if users or roles were changed:
 /// <see cref="AuthSnapshot"/> has its format. The file <c>optional-alarms</c> exists only if requests have
-/// activated alarms: an <c>AlarmResponse</c> with them. Members of earlier releases skip it, because no key depends on
-/// it.
+/// activated alarms: an <c>AlarmResponse</c> with them.
 /// </summary>
 /// <remarks>
 /// <para>

@@ -1,13 +1,10 @@
-using System.ComponentModel;
-
 namespace Sampan.Etcd.Machine.Users;
 
 /// <summary>
 /// The second byte of an <see cref="EtcdCommandKind.AuthChange"/>. The request of the method follows, with the hash of
 /// a password instead of the password. Stored logs contain these numbers, so they never change.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum AuthChangeKind : byte
+internal enum AuthChangeKind : byte
 {
     /// <summary>Enables authentication. The key that signs tokens follows.</summary>
     Enable = 1,

@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.ComponentModel;
 using Sampan.Base;
 using Sampan.Etcd.Machine.Keys;
 using Sampan.Protocol.Auth;
@@ -7,8 +6,7 @@ using Sampan.Protocol.Auth;
 namespace Sampan.Etcd.Machine.Users;
 
 /// <summary>A role: a name for permissions. Immutable.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class AuthRole
+internal sealed class AuthRole
 {
     /// <summary>Creates a role with these permissions.</summary>
     public AuthRole(string name, ImmutableArray<Permission> permissions)

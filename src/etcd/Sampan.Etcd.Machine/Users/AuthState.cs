@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.ComponentModel;
 
 namespace Sampan.Etcd.Machine.Users;
 
@@ -7,8 +6,7 @@ namespace Sampan.Etcd.Machine.Users;
 /// The users and roles, and whether requests need a user. Immutable, so services can read it while the state machine
 /// replaces it.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class AuthState
+internal sealed class AuthState
 {
     /// <summary>The name of the user that must exist, and of the role that may do everything.</summary>
     public const string Root = "root";

@@ -1,13 +1,11 @@
 using System.Collections.Immutable;
-using System.ComponentModel;
 using Sampan.Base;
 using Sampan.Protocol.Auth;
 
 namespace Sampan.Etcd.Machine.Users;
 
 /// <summary>A user with its password hash and roles. Immutable.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class AuthUser
+internal sealed class AuthUser
 {
     private AuthUser(string name, ReadOnlyMemory<byte> passwordHash, ulong credentialRevision)
     {

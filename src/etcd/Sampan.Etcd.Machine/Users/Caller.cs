@@ -1,5 +1,4 @@
 using System.Buffers.Binary;
-using System.ComponentModel;
 using System.Text;
 
 namespace Sampan.Etcd.Machine.Users;
@@ -13,8 +12,7 @@ namespace Sampan.Etcd.Machine.Users;
 /// From the token: <see cref="AuthUser.CredentialRevision"/>, or a later revision of the users, at which the token was
 /// issued. Or <see cref="ByCertificate"/>.
 /// </param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct Caller(string Name, ulong CredentialRevision)
+internal readonly record struct Caller(string Name, ulong CredentialRevision)
 {
     /// <summary>The credential revision of a client certificate, which has no password.</summary>
     public const ulong ByCertificate = 0;

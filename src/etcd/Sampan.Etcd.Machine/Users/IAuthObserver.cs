@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using Sampan.Etcd.Machine.Watches;
 
 namespace Sampan.Etcd.Machine.Users;
@@ -7,8 +6,7 @@ namespace Sampan.Etcd.Machine.Users;
 /// Receives the users and roles whenever they change on this store. The rules are those of
 /// <see cref="IRevisionObserver"/>.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface IAuthObserver
+internal interface IAuthObserver
 {
     /// <summary>This is the current state.</summary>
     void OnChange(AuthState state);

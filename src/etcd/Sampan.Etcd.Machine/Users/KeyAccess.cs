@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using Sampan.Base;
 
 namespace Sampan.Etcd.Machine.Users;
@@ -6,8 +5,7 @@ namespace Sampan.Etcd.Machine.Users;
 /// <summary>
 /// The keys that a user may read, or may write: ranges in ascending order that do not touch each other.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class KeyAccess
+internal sealed class KeyAccess
 {
     private readonly KeyRange[] _ranges;
 

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using Sampan.Base;
 using Sampan.Mvcc;
 
@@ -9,8 +8,7 @@ namespace Sampan.Etcd.Machine.Watches;
 /// table, and the table can be in use meanwhile. <see cref="Complete"/> passes the events to the watcher, as a call of
 /// the table.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class HistorySearch
+internal sealed class HistorySearch
 {
     private readonly long _since;
     private readonly ChangeLimits _limits;

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using Sampan.Mvcc;
 
 namespace Sampan.Etcd.Machine.Watches;
@@ -8,8 +7,7 @@ namespace Sampan.Etcd.Machine.Watches;
 /// applies commands, on the thread that serves all groups of the store. So an implementation should only enqueue. An
 /// exception stops the group on this store. There is one call at a time, and the calls never influence the state.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface IRevisionObserver
+internal interface IRevisionObserver
 {
     /// <summary>
     /// The state has changed to that of <paramref name="revision"/> without reported changes, because the state machine

@@ -1,10 +1,7 @@
-using System.ComponentModel;
-
 namespace Sampan.Etcd.Machine.Watches;
 
 /// <summary>A response of a watch stream that is not encoded yet, except for its events.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct PendingResponse
+internal readonly record struct PendingResponse
 {
     /// <summary>The ID that stands for no watcher, or for all of the stream.</summary>
     public const long NoWatcher = -1;

@@ -1,11 +1,9 @@
-using System.ComponentModel;
 using Sampan.Mvcc;
 
 namespace Sampan.Etcd.Machine.Watches;
 
 /// <summary>Passes each revision to several observers, in their order.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class RevisionObservers : IRevisionObserver
+internal sealed class RevisionObservers : IRevisionObserver
 {
     private readonly IReadOnlyList<IRevisionObserver> _observers;
 

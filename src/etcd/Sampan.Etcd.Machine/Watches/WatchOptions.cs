@@ -1,10 +1,7 @@
-using System.ComponentModel;
-
 namespace Sampan.Etcd.Machine.Watches;
 
 /// <summary>The limits of the watchers of a store.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record WatchOptions
+internal sealed record WatchOptions
 {
     /// <summary>
     /// A random number. It decides the structure of the tables, so that a client cannot choose keys that make them

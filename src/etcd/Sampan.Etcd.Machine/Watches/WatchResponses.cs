@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using System.Text;
 using Sampan.Etcd.Machine.Messages;
 using Sampan.Protocol.Etcd;
@@ -9,8 +8,7 @@ namespace Sampan.Etcd.Machine.Watches;
 /// Encodes responses of watch streams. The events are encoded already and shared, so this writes only what precedes
 /// them.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class WatchResponses
+internal static class WatchResponses
 {
     // Clients do not accept larger messages.
     private const long ResponseBytesMax = int.MaxValue - 1024;

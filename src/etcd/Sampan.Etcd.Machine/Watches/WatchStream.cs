@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using Google.Protobuf;
 using Sampan.Base;
 using Sampan.Etcd.Machine.Keys;
@@ -26,8 +25,7 @@ namespace Sampan.Etcd.Machine.Watches;
 /// <item><term>behind, gets recent revisions</term><description>After the newest one, it is live.</description></item>
 /// </list>
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class WatchStream
+internal sealed class WatchStream
 {
     // About what a response needs besides its events.
     private const int ResponseBytes = 128;

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using Sampan.Base;
 using Sampan.Mvcc;
 
@@ -9,8 +8,7 @@ namespace Sampan.Etcd.Machine.Watches;
 /// streams. Synchronous: one caller at a time. The caller sends the responses of <see cref="TakeReady"/>'s streams, and
 /// runs the searches of <see cref="TryTakeSearch"/>.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class WatchTable
+internal sealed class WatchTable
 {
     // A search may use this part of the free memory for missed changes, but at least a few changes.
     private const int MissedShare = 8;

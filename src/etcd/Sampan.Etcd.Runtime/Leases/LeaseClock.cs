@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using Sampan.Etcd.Machine.Leases;
 
 namespace Sampan.Etcd.Runtime.Leases;
@@ -8,8 +7,7 @@ namespace Sampan.Etcd.Runtime.Leases;
 /// renewal here, and after this store noticed the current leader, because clients cannot renew leases while there is
 /// none. Any thread.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class LeaseClock : ILeaseClock
+internal sealed class LeaseClock : ILeaseClock
 {
     private readonly TimeProvider _time;
     private readonly long _createdAt;

@@ -1,10 +1,7 @@
-using System.ComponentModel;
-
 namespace Sampan.Etcd.Runtime.Leases;
 
 /// <summary>The numbers of leases that a store applied since its start, for metrics.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public record struct LeaseCounts
+internal record struct LeaseCounts
 {
     /// <summary>The leases that exist.</summary>
     public long Current { get; set; }

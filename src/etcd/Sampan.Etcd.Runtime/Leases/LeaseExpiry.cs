@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using Sampan.Etcd.Machine;
 using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
@@ -6,8 +5,7 @@ using Sampan.MultiRaft.Abstractions;
 namespace Sampan.Etcd.Runtime.Leases;
 
 /// <summary>Ends expired leases while this store leads the group. One caller at a time.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class LeaseExpiry
+internal sealed class LeaseExpiry
 {
     private readonly LeaseClock _clock;
     private readonly LeaseExpiryPlan _plan;

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using System.Runtime.InteropServices;
 using Sampan.Etcd.Machine.Watches;
 using Sampan.Mvcc;
@@ -9,8 +8,7 @@ namespace Sampan.Etcd.Runtime.Locks;
 /// Notifies calls that wait for the next change of a key on this store. A caller begins to wait, then reads the key, so
 /// that it misses no change. Any thread.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class KeyWaits : IRevisionObserver
+internal sealed class KeyWaits : IRevisionObserver
 {
     private readonly TaskCreationOptions _options;
 

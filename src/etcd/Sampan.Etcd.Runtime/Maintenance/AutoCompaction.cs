@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using Google.Protobuf;
 using Sampan.Etcd.Machine;
 using Sampan.MultiRaft.Abstractions;
@@ -10,8 +9,7 @@ namespace Sampan.Etcd.Runtime.Maintenance;
 /// Compacts the history at intervals, so that it does not grow up to the quota. Every store notes its revisions, so a
 /// new leader continues where the former one stopped. One caller at a time.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class AutoCompaction
+internal sealed class AutoCompaction
 {
     // The history is kept for up to a twentieth longer than requested.
     private const int ChecksPerAge = 20;

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using Google.Protobuf;
 using Sampan.Etcd.Machine;
 using Sampan.Etcd.Machine.Maintenance;
@@ -14,8 +13,7 @@ namespace Sampan.Etcd.Runtime.Maintenance;
 /// of its keys at the current revision, and the other members report theirs of the same revision. Damaged memory or a
 /// mistake in the program is found in this way. Any thread can report; one caller at a time checks.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class HashComparison : IHashObserver
+internal sealed class HashComparison : IHashObserver
 {
     private readonly ulong _member;
     private readonly TimeSpan _interval;

@@ -1,10 +1,7 @@
-using System.ComponentModel;
-
 namespace Sampan.Etcd.Runtime.Maintenance;
 
 /// <summary>How much history is kept by automatic compactions.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record HistoryRetention
+internal sealed record HistoryRetention
 {
     /// <summary>Changes that are at least this old are removed; null: their age does not matter.</summary>
     public TimeSpan? Age { get; init; }

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using Sampan.Etcd.Machine;
 using Sampan.Etcd.Machine.Users;
 using Sampan.MultiRaft.Abstractions;
@@ -6,8 +5,7 @@ using Sampan.MultiRaft.Abstractions;
 namespace Sampan.Etcd.Runtime.Maintenance;
 
 /// <summary>Commands of the store itself.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class OwnCommands
+internal static class OwnCommands
 {
     // While authentication is enabled, they need a user too, and this one always exists then.
     private static readonly Caller _caller = new(AuthState.Root, Caller.ByCertificate);

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using Sampan.Etcd.Machine;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Model;
@@ -9,8 +8,7 @@ namespace Sampan.Etcd.Runtime.Members;
 /// <summary>
 /// Makes new members voters when they have caught up, unless they were added as learners. Runs on the leader.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class VoterPromotion
+internal sealed class VoterPromotion
 {
     // How far a learner is raises no event, so the leader tries the promotion again.
     private static readonly TimeSpan _interval = TimeSpan.FromMilliseconds(500);

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using Sampan.Base;
 using Sampan.Etcd.Machine;
 using Sampan.Etcd.Machine.Watches;
@@ -12,8 +11,7 @@ namespace Sampan.Etcd.Runtime.Watches;
 /// The watchers of one store. It observes the state machine, passes new revisions to the watchers, and reads the
 /// history for those that are behind. <see cref="RunAsync"/> does this until it is canceled. Any thread.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class EtcdWatches : IRevisionObserver
+internal sealed class EtcdWatches : IRevisionObserver
 {
     // While a view is in use, the store copies what it changes. So a new one is requested from time to time.
     private const int SearchesPerView = 256;

@@ -1,5 +1,3 @@
-using System.ComponentModel;
-
 namespace Sampan.Etcd.Runtime.Watches;
 
 /// <summary>The numbers of watches, for metrics.</summary>
@@ -7,5 +5,4 @@ namespace Sampan.Etcd.Runtime.Watches;
 /// <param name="Watchers">The watchers of all streams.</param>
 /// <param name="SlowWatchers">The watchers that have not got all events yet.</param>
 /// <param name="Events">The events that were sent since the start.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct WatchCounts(int Streams, int Watchers, int SlowWatchers, long Events);
+internal readonly record struct WatchCounts(int Streams, int Watchers, int SlowWatchers, long Events);

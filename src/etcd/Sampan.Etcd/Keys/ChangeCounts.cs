@@ -1,12 +1,10 @@
-using System.ComponentModel;
 using Sampan.Etcd.Machine.Watches;
 using Sampan.Mvcc;
 
 namespace Sampan.Etcd.Keys;
 
 /// <summary>Counts the keys that this store has written and deleted since its start, for metrics. Any thread.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class ChangeCounts : IRevisionObserver
+internal sealed class ChangeCounts : IRevisionObserver
 {
     // Guards the fields below.
     private readonly Lock _gate = new();

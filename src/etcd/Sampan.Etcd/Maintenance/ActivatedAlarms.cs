@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using Sampan.Etcd.Machine;
 using Sampan.Etcd.Machine.Maintenance;
 using Sampan.Protocol.Etcd;
@@ -9,8 +8,7 @@ namespace Sampan.Etcd.Maintenance;
 /// The alarms that requests have activated, on all members alike. As in etcd, <c>NOSPACE</c> refuses requests that add
 /// data, and <c>CORRUPT</c> refuses all requests for keys and leases. Any thread.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class ActivatedAlarms : IAlarmObserver
+internal sealed class ActivatedAlarms : IAlarmObserver
 {
     // Guards the field below.
     private readonly Lock _gate = new();

@@ -1,13 +1,10 @@
-using System.ComponentModel;
-
 namespace Sampan.Etcd.Maintenance;
 
 /// <summary>
 /// Says that the process has too little memory for more data. The server sets it. While it is active, the services
 /// refuse requests that add data, as if the quota were exceeded. Any thread.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class MemoryAlarm
+internal sealed class MemoryAlarm
 {
     // Guards the field below.
     private readonly Lock _gate = new();

@@ -1,13 +1,10 @@
-using System.ComponentModel;
-
 namespace Sampan.Etcd.Maintenance;
 
 /// <summary>
 /// Says whether the quota refuses requests. Such requests leave the data below the quota. So the alarm also lasts from
 /// a refusal until the store has less data than then, or until an administrator ends it. Any thread.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class QuotaAlarm
+internal sealed class QuotaAlarm
 {
     // Guards the field below.
     private readonly Lock _gate = new();

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using System.Text;
 using Microsoft.Extensions.Logging;
 
@@ -8,8 +7,7 @@ namespace Sampan.Etcd.Users;
 /// Logs who changed users, roles and members, who deleted or copied data, and who was refused. Callers choose the
 /// names, even without a login, so they are cleaned and cut. Any thread.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class AuditLog
+internal sealed class AuditLog
 {
     /// <summary>The lines per minute for one kind of frequent request.</summary>
     internal const int LinesMax = 100;

@@ -135,7 +135,7 @@ internal sealed class AuthService
             call).ConfigureAwait(false);
     }
 
-    // The range is checked here and not in the state machine, because members of earlier releases accept all ranges.
+    // The range is checked here and not in the state machine, because stored logs can contain any range.
     private async ValueTask<ReadOnlyMemory<byte>> GrantPermissionAsync(ReadOnlyMemory<byte> bytes, GrpcCall call)
     {
         var request = Parse(AuthRoleGrantPermissionRequest.Parser, bytes);

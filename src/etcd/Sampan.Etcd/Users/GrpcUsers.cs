@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using Sampan.Etcd.Machine.Users;
 using Sampan.Grpc;
 
@@ -8,8 +7,7 @@ namespace Sampan.Etcd.Users;
 /// Finds the users who call other services than etcd's. It accepts tokens and client certificates, as etcd's API does,
 /// and also a name with a password, so that clients need no login. Any thread.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class GrpcUsers : IDisposable
+internal sealed class GrpcUsers : IDisposable
 {
     private readonly UserDirectory _users;
     private readonly Callers _callers;

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using Microsoft.AspNetCore.Http;
 using Sampan.Base;
 using Sampan.Etcd.Machine.Users;
@@ -10,8 +9,7 @@ namespace Sampan.Etcd.Users;
 /// Decides whether a plain HTTP request may read keys. It accepts a token or a client certificate, as the API does, and
 /// also a name with a password, because many programs have settings for these only. Any thread.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class HttpReaders : IDisposable
+internal sealed class HttpReaders : IDisposable
 {
     private const string Bearer = "Bearer ";
 

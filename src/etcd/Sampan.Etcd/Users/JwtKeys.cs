@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Microsoft.IdentityModel.Tokens;
@@ -8,8 +7,7 @@ namespace Sampan.Etcd.Users;
 /// <summary>
 /// The keys of JSON Web Tokens, with their algorithm and how long tokens are valid. All members need the same keys.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class JwtKeys
+internal sealed class JwtKeys
 {
     // The security that the shortest allowed algorithm, HS256, promises.
     private const int SecretBytesMin = 16;

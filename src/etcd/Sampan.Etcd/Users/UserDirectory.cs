@@ -1,12 +1,10 @@
-using System.ComponentModel;
 using System.Security.Cryptography;
 using Sampan.Etcd.Machine.Users;
 
 namespace Sampan.Etcd.Users;
 
 /// <summary>The users and roles as this store's state machine has them. Any thread can read them.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class UserDirectory : IAuthObserver
+internal sealed class UserDirectory : IAuthObserver
 {
     private const int TokenKeyBytes = 32;
 

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using Google.Protobuf;
 using Sampan.Etcd.Machine;
 using Sampan.Etcd.Machine.Users;
@@ -12,8 +11,7 @@ namespace Sampan.Etcd.Users;
 /// Changes users on behalf of a member, which needs no password. A call proposes only what this member's state lacks.
 /// Several members can make the same calls at the same time. One call at a time.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class UserSetup(UserDirectory users, GroupClient etcd, AuditLog audit)
+internal sealed class UserSetup(UserDirectory users, GroupClient etcd, AuditLog audit)
     : IDisposable
 {
     private static readonly Caller _root = new(AuthState.Root, Caller.ByCertificate);

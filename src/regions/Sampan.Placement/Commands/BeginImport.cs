@@ -1,13 +1,10 @@
-using System.ComponentModel;
-
 namespace Sampan.Placement.Commands;
 
 /// <summary>
 /// Precedes the command that raises the revision of a region, which sequences must not take for a restore. Regions do
 /// not check whether their members know a command, but the placement group does, and all stores are its members.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record BeginImport : ICommand<PlacementState, bool>
+internal sealed record BeginImport : ICommand<PlacementState, bool>
 {
     /// <summary>The highest revision of the store so far; null if the import counts as a restore.</summary>
     public ulong? Revision { get; init; }

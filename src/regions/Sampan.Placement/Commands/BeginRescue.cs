@@ -1,5 +1,3 @@
-using System.ComponentModel;
-
 namespace Sampan.Placement.Commands;
 
 /// <summary>
@@ -7,8 +5,7 @@ namespace Sampan.Placement.Commands;
 /// decision, also if a rescue had begun before.
 /// </summary>
 /// <param name="Reason">Why, in plain English.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record BeginRescue(string Reason) : ICommand<PlacementState, ulong>
+internal sealed record BeginRescue(string Reason) : ICommand<PlacementState, ulong>
 {
     /// <inheritdoc/>
     public ulong Apply(PlacementState state, CommandContext context) => state.Rescue > 0

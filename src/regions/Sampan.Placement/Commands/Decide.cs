@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using Sampan.Placement.Rules;
 using Sampan.Placement.State;
 
@@ -9,8 +8,7 @@ namespace Sampan.Placement.Commands;
 /// other members since the decision was prepared. A split without a target creates an empty region.
 /// </summary>
 /// <remarks>The result is the number of the decision.</remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class Decide : ICommand<PlacementState, ulong>
+internal sealed class Decide : ICommand<PlacementState, ulong>
 {
     /// <summary>The region.</summary>
     public required ulong Region { get; init; }

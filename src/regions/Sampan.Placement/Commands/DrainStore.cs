@@ -1,5 +1,3 @@
-using System.ComponentModel;
-
 namespace Sampan.Placement.Commands;
 
 /// <summary>
@@ -7,8 +5,7 @@ namespace Sampan.Placement.Commands;
 /// </summary>
 /// <param name="Store">The ID of the store.</param>
 /// <param name="IsDraining">Whether the replicas move away.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record DrainStore(ulong Store, bool IsDraining) : ICommand<PlacementState, bool>
+internal sealed record DrainStore(ulong Store, bool IsDraining) : ICommand<PlacementState, bool>
 {
     /// <inheritdoc/>
     public bool Apply(PlacementState state, CommandContext context)

@@ -1,5 +1,3 @@
-using System.ComponentModel;
-
 namespace Sampan.Placement.Commands;
 
 /// <summary>Reports that a region has reached its goal, or cannot reach it.</summary>
@@ -10,8 +8,7 @@ namespace Sampan.Placement.Commands;
 /// The store first reports the region as it is now, because the next decisions depend on this. The result is false if
 /// the region has another goal by now; then nothing changes.
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record EndGoal(ulong Region, ulong Decision, string? Failure = null) : ICommand<PlacementState, bool>
+internal sealed record EndGoal(ulong Region, ulong Decision, string? Failure = null) : ICommand<PlacementState, bool>
 {
     /// <inheritdoc/>
     public bool Apply(PlacementState state, CommandContext context)

@@ -1,5 +1,3 @@
-using System.ComponentModel;
-
 namespace Sampan.Placement.Commands;
 
 /// <summary>Ends a rescue. The result is whether it succeeded.</summary>
@@ -7,8 +5,7 @@ namespace Sampan.Placement.Commands;
 /// <param name="Generation">The recovery generation of the cluster.</param>
 /// <param name="RoutingVersion">A version above all that clients can know from before a recovery.</param>
 /// <param name="Failure">Why nothing was done; null if it succeeded.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record EndRescue(ulong[] Lost, ulong Generation, ulong RoutingVersion, string? Failure = null)
+internal sealed record EndRescue(ulong[] Lost, ulong Generation, ulong RoutingVersion, string? Failure = null)
     : ICommand<PlacementState, bool>
 {
     /// <inheritdoc/>

@@ -1,5 +1,3 @@
-using System.ComponentModel;
-
 namespace Sampan.Placement.Commands;
 
 /// <summary>
@@ -7,8 +5,7 @@ namespace Sampan.Placement.Commands;
 /// decisions are paused now.
 /// </summary>
 /// <param name="Until">The end of the pause.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record PauseDecisions(DateTimeOffset? Until) : ICommand<PlacementState, bool>
+internal sealed record PauseDecisions(DateTimeOffset? Until) : ICommand<PlacementState, bool>
 {
     /// <inheritdoc/>
     public bool Apply(PlacementState state, CommandContext context)

@@ -1,5 +1,3 @@
-using System.ComponentModel;
-
 namespace Sampan.Placement.Commands;
 
 /// <summary>Adds a step of a rescue to the history. The result is the number of the region.</summary>
@@ -7,8 +5,7 @@ namespace Sampan.Placement.Commands;
 /// <param name="Creator">The store that creates the new region.</param>
 /// <param name="Text">What happens.</param>
 /// <param name="Reason">Why, and what may be lost.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record RecordRescue(ulong Region, ulong Creator, string Text, string Reason)
+internal sealed record RecordRescue(ulong Region, ulong Creator, string Text, string Reason)
     : ICommand<PlacementState, ulong>
 {
     /// <inheritdoc/>

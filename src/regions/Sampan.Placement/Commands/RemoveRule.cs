@@ -1,10 +1,7 @@
-using System.ComponentModel;
-
 namespace Sampan.Placement.Commands;
 
 /// <summary>Removes the rule of a prefix. The result is whether there was one.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class RemoveRule : ICommand<PlacementState, bool>
+internal sealed class RemoveRule : ICommand<PlacementState, bool>
 {
     /// <summary>The prefix of the rule.</summary>
     public required byte[] Prefix { get; init; }

@@ -1,5 +1,3 @@
-using System.ComponentModel;
-
 namespace Sampan.Placement.Commands;
 
 /// <summary>
@@ -7,8 +5,7 @@ namespace Sampan.Placement.Commands;
 /// whether this is new.
 /// </summary>
 /// <param name="Store">The ID of the store.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record RemoveStore(ulong Store) : ICommand<PlacementState, bool>
+internal sealed record RemoveStore(ulong Store) : ICommand<PlacementState, bool>
 {
     /// <inheritdoc/>
     public bool Apply(PlacementState state, CommandContext context)

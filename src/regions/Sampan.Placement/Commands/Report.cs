@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using Sampan.Placement.State;
 
 namespace Sampan.Placement.Commands;
@@ -8,8 +7,7 @@ namespace Sampan.Placement.Commands;
 /// other.
 /// </summary>
 /// <remarks>The result is false if the store was removed from the cluster; then nothing changes.</remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class Report : ICommand<PlacementState, bool>
+internal sealed class Report : ICommand<PlacementState, bool>
 {
     /// <summary>The store.</summary>
     public required ReportedStore Store { get; init; }

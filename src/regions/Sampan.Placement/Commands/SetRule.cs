@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using Sampan.Placement.Rules;
 
 namespace Sampan.Placement.Commands;
@@ -7,8 +6,7 @@ namespace Sampan.Placement.Commands;
 /// Sets the rule of a prefix, in place of the one before. Refused with a reason if it makes no sense.
 /// </summary>
 /// <param name="Rule">The rule.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record SetRule(PlacementRule Rule) : ICommand<PlacementState, bool>
+internal sealed record SetRule(PlacementRule Rule) : ICommand<PlacementState, bool>
 {
     /// <summary>Sets the rule. The result is whether the prefix had none.</summary>
     public bool Apply(PlacementState state, CommandContext context) =>

@@ -1,11 +1,8 @@
-using System.ComponentModel;
-
 namespace Sampan.Placement.Commands;
 
 /// <summary>Replaces the warnings. The result is their number.</summary>
 /// <param name="Warnings">What only administrators can improve, as sentences.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record SetWarnings(string[] Warnings) : ICommand<PlacementState, int>
+internal sealed record SetWarnings(string[] Warnings) : ICommand<PlacementState, int>
 {
     /// <summary>The stores that do not answer.</summary>
     public ulong[] Down { get; init; } = [];

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using Sampan.Placement.State;
 
 namespace Sampan.Placement.Queries;
@@ -6,8 +5,7 @@ namespace Sampan.Placement.Queries;
 /// <summary>Lists the latest decisions, the newest first.</summary>
 /// <param name="Region">The region; 0 for all.</param>
 /// <param name="Count">The number of decisions.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ListDecisions(ulong Region = 0, int Count = 100) : IQuery<PlacementState, Decision[]>
+internal sealed record ListDecisions(ulong Region = 0, int Count = 100) : IQuery<PlacementState, Decision[]>
 {
     /// <inheritdoc/>
     public Decision[] Read(PlacementState state) =>

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using Sampan.Placement.State;
 
 namespace Sampan.Placement.Queries;
@@ -6,8 +5,7 @@ namespace Sampan.Placement.Queries;
 /// <summary>Lists regions, by number.</summary>
 /// <param name="After">The last region of the page before; 0 for the first page.</param>
 /// <param name="Count">The number of regions in a page.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ListRegions(ulong After = 0, int Count = 1000) : IQuery<PlacementState, KnownRegion[]>
+internal sealed record ListRegions(ulong After = 0, int Count = 1000) : IQuery<PlacementState, KnownRegion[]>
 {
     /// <inheritdoc/>
     public KnownRegion[] Read(PlacementState state) =>

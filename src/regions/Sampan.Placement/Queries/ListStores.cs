@@ -1,12 +1,10 @@
-using System.ComponentModel;
 using Sampan.Placement.State;
 
 namespace Sampan.Placement.Queries;
 
 /// <summary>Lists the stores of the cluster, by ID.</summary>
 /// <param name="WithRemoved">Whether it includes those that were removed.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ListStores(bool WithRemoved = false) : IQuery<PlacementState, KnownStore[]>
+internal sealed record ListStores(bool WithRemoved = false) : IQuery<PlacementState, KnownStore[]>
 {
     /// <inheritdoc/>
     public KnownStore[] Read(PlacementState state) =>

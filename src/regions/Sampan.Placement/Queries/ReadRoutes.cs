@@ -1,12 +1,10 @@
-using System.ComponentModel;
 using Sampan.Placement.State;
 
 namespace Sampan.Placement.Queries;
 
 /// <summary>Reads what changed in the routing table since a version; 0 reads all of it.</summary>
 /// <param name="Since">The <see cref="RoutingTable.Version"/> of the previous answer.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ReadRoutes(ulong Since) : IQuery<PlacementState, RoutingTable>
+internal sealed record ReadRoutes(ulong Since) : IQuery<PlacementState, RoutingTable>
 {
     /// <summary>The most routes in an answer.</summary>
     public const int RoutesMax = 4096;

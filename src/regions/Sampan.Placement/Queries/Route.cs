@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using System.Text.Json.Serialization;
 using Sampan.Placement.State;
 
@@ -7,8 +6,7 @@ namespace Sampan.Placement.Queries;
 /// <summary>
 /// Where a region is. Clients keep, for each key, the route with the highest version.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class Route
+internal sealed class Route
 {
     /// <summary>The number of the region (<see cref="RegionNumber"/>).</summary>
     public required ulong Region { get; init; }

@@ -1,10 +1,7 @@
-using System.ComponentModel;
-
 namespace Sampan.Placement.Queries;
 
 /// <summary>The routes that changed since a version.</summary>
 /// <param name="Version">The version to ask for next.</param>
 /// <param name="Routes">The changed routes.</param>
 /// <param name="IsComplete">Whether there are no others; otherwise ask again at once.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record RoutingTable(ulong Version, Route[] Routes, bool IsComplete);
+internal sealed record RoutingTable(ulong Version, Route[] Routes, bool IsComplete);

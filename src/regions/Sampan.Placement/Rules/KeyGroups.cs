@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using Sampan.Base;
 
 namespace Sampan.Placement.Rules;
@@ -7,8 +6,7 @@ namespace Sampan.Placement.Rules;
 /// The keys that <see cref="PlacementRule.KeepTogether"/> keeps in one region: those with the same first parts, each of
 /// which ends with <c>/</c>. A key with fewer parts is a group of its own. The keys of the outbox are one group.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class KeyGroups
+internal static class KeyGroups
 {
     /// <summary>Returns the first possible key of the group of a key. Regions and chunks may begin there.</summary>
     public static ReadOnlySpan<byte> StartOf(ReadOnlySpan<byte> key, int parts)

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using System.Text.Json.Serialization;
 using Sampan.Placement.State;
 
@@ -7,8 +6,7 @@ namespace Sampan.Placement.Rules;
 /// <summary>
 /// How many members the regions of a prefix have, and where. If prefixes contain each other, the longest one decides.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class PlacementRule
+internal sealed class PlacementRule
 {
     /// <summary>The most voters of a region.</summary>
     public const int VotersMax = 7;

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using Sampan.Base;
 using Sampan.Placement.State;
 
@@ -7,8 +6,7 @@ namespace Sampan.Placement.Rules;
 /// <summary>
 /// Finds the rule of a key. The rules divide all keys into sections, and no region may extend over two of them.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class RuleTable
+internal sealed class RuleTable
 {
     private readonly List<(byte[] Start, PlacementRule Rule)> _sections = [];
 

@@ -1,11 +1,8 @@
-using System.ComponentModel;
-
 namespace Sampan.Placement.Rules;
 
 /// <summary>The values of a <see cref="PlacementRule"/> that it can inherit. The numbers are stored.</summary>
 [Flags]
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum RuleValues
+internal enum RuleValues
 {
     /// <summary>No value.</summary>
     None = 0,

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using Sampan.Placement.Commands;
 using Sampan.Placement.State;
 
@@ -12,8 +11,7 @@ namespace Sampan.Placement.Schedulers;
 /// It moves only if the stores differ by more than <see cref="PlacementOptions.ImbalancePercent"/> of the mean, and if
 /// they differ less afterwards. So it comes to rest.
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class BalanceScheduler
+internal static class BalanceScheduler
 {
     /// <summary>Finds the next decision; null if the stores are balanced.</summary>
     public static Decide? FindNext(ClusterOverview overview)

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using Sampan.Placement.Rules;
 using Sampan.Placement.State;
 
@@ -12,8 +11,7 @@ namespace Sampan.Placement.Schedulers;
 /// An overview has either the regions of keys or the queue regions. So each kind is balanced by itself, the long
 /// transfer of a queue region does not delay the repair of keys, and splits and merges never see a queue region.
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class ClusterOverview
+internal sealed class ClusterOverview
 {
     // Small regions are distributed too, so each one counts for at least this size.
     private const long RegionBytes = 1 << 20;

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using Sampan.Placement.Commands;
 using Sampan.Placement.State;
 
@@ -8,8 +7,7 @@ namespace Sampan.Placement.Schedulers;
 /// Repairs: replaces members on stores that were removed, drain or have been silent for long, and follows the rules
 /// about the number and the zones of members and leaders.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class MemberScheduler
+internal static class MemberScheduler
 {
     /// <summary>Finds the most urgent decision; null if there is none.</summary>
     public static Decide? FindNext(ClusterOverview overview)

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using Sampan.Placement.Commands;
 using Sampan.Placement.Rules;
 using Sampan.Placement.State;
@@ -9,8 +8,7 @@ namespace Sampan.Placement.Schedulers;
 /// Merges neighbors that are small together and were not split for a while, and those that divide keys which a later
 /// rule keeps together.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class MergeScheduler
+internal static class MergeScheduler
 {
     /// <summary>Finds the next merge; null if there is none.</summary>
     public static Decide? FindNext(ClusterOverview overview)

@@ -1,11 +1,9 @@
-using System.ComponentModel;
 using Sampan.Placement.Commands;
 
 namespace Sampan.Placement.Schedulers;
 
 /// <summary>Asks all schedulers in the order of their urgency.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class PlacementScheduler
+internal static class PlacementScheduler
 {
     /// <summary>
     /// Finds the next decision; null if there is none. The placement leader proposes it, and asks again with the new

@@ -1,11 +1,9 @@
-using System.ComponentModel;
 using Sampan.Placement.State;
 
 namespace Sampan.Placement.Schedulers;
 
 /// <summary>Finds what no decision can improve, so that administrators have to act.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class PlacementWarnings
+internal static class PlacementWarnings
 {
     // Longer than a restart takes.
     private static readonly TimeSpan _silence = TimeSpan.FromSeconds(5);

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using Sampan.Placement.Commands;
 using Sampan.Placement.Rules;
 using Sampan.Placement.State;
@@ -8,8 +7,7 @@ namespace Sampan.Placement.Schedulers;
 /// <summary>
 /// Splits regions that are too large or have too many requests, and those that extend over the begin of a rule.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class SplitScheduler
+internal static class SplitScheduler
 {
     // Below this, a store refuses writes, and keeps the rest of its disk for deletions.
     private const int ReservedPercent = 5;

@@ -1,11 +1,9 @@
-using System.ComponentModel;
 using System.Text.Json.Serialization;
 
 namespace Sampan.Placement.State;
 
 /// <summary>One entry of the history of decisions, in plain English.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record Decision
+internal sealed record Decision
 {
     /// <summary>Its number, which rises by one.</summary>
     public required ulong Number { get; init; }

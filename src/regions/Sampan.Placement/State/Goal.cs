@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using System.Text.Json.Serialization;
 
 namespace Sampan.Placement.State;
@@ -6,8 +5,7 @@ namespace Sampan.Placement.State;
 /// <summary>
 /// What a region shall become. The store that leads the region compares this with the region, and does what is missing.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class Goal
+internal sealed class Goal
 {
     /// <summary>The kind, which decides about the meaning of the others.</summary>
     public required GoalKind Kind { get; init; }

@@ -1,10 +1,7 @@
-using System.ComponentModel;
-
 namespace Sampan.Placement.State;
 
 /// <summary>What a region shall become. The numbers are stored.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum GoalKind
+internal enum GoalKind
 {
     /// <summary>It has other members.</summary>
     Members = 0,

@@ -1,12 +1,10 @@
-using System.ComponentModel;
 using System.Text.Json.Serialization;
 using Sampan.Base;
 
 namespace Sampan.Placement.State;
 
 /// <summary>The range of a region, in a form that JSON contains.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class KeyBounds
+internal sealed class KeyBounds
 {
     /// <summary>The first key of the range.</summary>
     public required byte[] Start { get; init; }

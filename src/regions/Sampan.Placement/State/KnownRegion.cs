@@ -1,11 +1,9 @@
-using System.ComponentModel;
 using System.Text.Json.Serialization;
 
 namespace Sampan.Placement.State;
 
 /// <summary>A region in the state of the placement group.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class KnownRegion
+internal sealed class KnownRegion
 {
     /// <summary>The number of the region (<see cref="RegionNumber"/>).</summary>
     public required ulong Region { get; init; }

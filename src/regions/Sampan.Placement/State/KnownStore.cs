@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using System.Text.Json.Serialization;
 
 namespace Sampan.Placement.State;
@@ -7,8 +6,7 @@ namespace Sampan.Placement.State;
 /// A store in the state of the placement group. When it was last heard from is not part of it: the placement leader
 /// measures this in its memory, and the schedulers use only that.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class KnownStore
+internal sealed class KnownStore
 {
     /// <summary>The latest report.</summary>
     public required ReportedStore Report { get; set; }

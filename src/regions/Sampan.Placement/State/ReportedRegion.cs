@@ -1,11 +1,9 @@
-using System.ComponentModel;
 using System.Text.Json.Serialization;
 
 namespace Sampan.Placement.State;
 
 /// <summary>How the leader of a region describes it.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class ReportedRegion
+internal sealed class ReportedRegion
 {
     /// <summary>The number of the region (<see cref="RegionNumber"/>).</summary>
     public required ulong Region { get; init; }

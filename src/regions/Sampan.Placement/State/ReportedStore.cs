@@ -1,11 +1,9 @@
-using System.ComponentModel;
 using System.Text.Json.Serialization;
 
 namespace Sampan.Placement.State;
 
 /// <summary>How a store describes itself.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ReportedStore
+internal sealed record ReportedStore
 {
     /// <summary>The ID of the store.</summary>
     public required ulong Store { get; init; }

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using Sampan.Base;
 using Sampan.Model;
 using Sampan.Placement.Rules;
@@ -10,8 +9,7 @@ namespace Sampan.Placement.Steps;
 /// Compares the goal of a region with its present state, and finds what the store that leads it does next. The store
 /// first finishes an open move of a region, whatever its goal is.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class GoalSteps
+internal static class GoalSteps
 {
     /// <summary>Finds the next step.</summary>
     /// <param name="state">The state of the placement group on this store, which may be old.</param>

@@ -1,11 +1,9 @@
-using System.ComponentModel;
 using Sampan.Model;
 
 namespace Sampan.Placement.Steps;
 
 /// <summary>The stores with the members of a region, in the form that reports and goals have.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class MemberStores
+internal sealed class MemberStores
 {
     private MemberStores(ulong[] voters, ulong[] learners, ulong[] lost) =>
         (Voters, Learners, Lost) = (voters, learners, lost);

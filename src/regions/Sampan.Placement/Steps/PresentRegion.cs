@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using Sampan.Base;
 using Sampan.Model;
 
@@ -7,8 +6,7 @@ namespace Sampan.Placement.Steps;
 /// <summary>
 /// A region as a store with a replica of it sees it now. The state of the placement group can be older.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class PresentRegion
+internal sealed class PresentRegion
 {
     /// <summary>The number of the region.</summary>
     public required ulong Region { get; init; }

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using Sampan.Model;
 
 namespace Sampan.Placement.Steps;
@@ -8,8 +7,7 @@ namespace Sampan.Placement.Steps;
 /// one, so nothing has to be remembered. If it fails, the store ends the goal with the reason, and the placement leader
 /// decides again.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class RegionStep
+internal sealed class RegionStep
 {
     /// <summary>The kind, which decides about the meaning of the others.</summary>
     public required StepKind Kind { get; init; }

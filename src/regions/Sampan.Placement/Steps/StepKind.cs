@@ -1,10 +1,7 @@
-using System.ComponentModel;
-
 namespace Sampan.Placement.Steps;
 
 /// <summary>What a store does next for the goal of a region.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum StepKind
+internal enum StepKind
 {
     /// <summary>The goal is reached: report this.</summary>
     Reached,

@@ -1,12 +1,10 @@
-using System.ComponentModel;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 
 namespace Sampan.Grpc.Serving;
 
 /// <summary>Reads the certificate of a client.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class ClientCertificate
+internal static class ClientCertificate
 {
     private const string CommonName = "2.5.4.3";
 

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using System.Net;
 using Grpc.Core;
 using Microsoft.AspNetCore.Http;
@@ -15,8 +14,7 @@ namespace Sampan.Discovery.Server.Consul;
 /// <summary>
 /// Answers requests of Consul's clients from the keys of a cluster with the etcd v3 API. Any thread.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class ConsulApi : IAsyncDisposable
+internal sealed class ConsulApi : IAsyncDisposable
 {
     /// <summary>
     /// The largest number of connections. A query that waits for a change keeps its connection for minutes.

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using System.Net;
 using System.Net.Sockets;
 using Microsoft.Extensions.Logging;
@@ -11,8 +10,7 @@ namespace Sampan.Discovery.Server.Dns;
 /// Answers DNS queries for the names of services, by UDP and TCP. One caller listens, starts it and disposes it, in
 /// this order.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class DnsServer : IAsyncDisposable
+internal sealed class DnsServer : IAsyncDisposable
 {
     /// <summary>The domain with the names of all services.</summary>
     public const string Domain = DnsZone.Name;

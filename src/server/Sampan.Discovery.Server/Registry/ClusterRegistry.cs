@@ -1,11 +1,9 @@
-using System.ComponentModel;
 using Sampan.Registry;
 
 namespace Sampan.Discovery.Server.Registry;
 
 /// <summary>The registry of a cluster with the etcd v3 API.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class ClusterRegistry : IRegistrySource
+internal sealed class ClusterRegistry : IRegistrySource
 {
     private readonly KeyRangeCache[] _ranges;
     private CancellationTokenSource _stop = new();

@@ -1,10 +1,7 @@
-using System.ComponentModel;
-
 namespace Sampan.Discovery.Server.Registry;
 
 /// <summary>Where the keys of the registry come from: a cluster, or the store of the same process.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface IRegistrySource : IAsyncDisposable
+internal interface IRegistrySource : IAsyncDisposable
 {
     /// <summary>
     /// Returns all keys at the first call, and then waits for changes, in the order in which they happened. While there

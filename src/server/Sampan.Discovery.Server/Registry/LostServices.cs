@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using Microsoft.Extensions.Logging;
 using Sampan.Connections;
 using Sampan.Registry;
@@ -9,8 +8,7 @@ namespace Sampan.Discovery.Server.Registry;
 /// Notes the services whose last instance has disappeared without an orderly stop, before which its state is
 /// <c>draining</c>. Any thread.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class LostServices : IAsyncDisposable
+internal sealed class LostServices : IAsyncDisposable
 {
     private readonly IRegistrySource _source;
     private readonly RegistryKeys _keys;

@@ -1,9 +1,6 @@
-using System.ComponentModel;
-
 namespace Sampan.Discovery.Server.Registry;
 
 /// <summary>A change of a key of the registry.</summary>
 /// <param name="Key">The key.</param>
 /// <param name="Value">Its new value; null if it was deleted.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct RegistryChange(string Key, ReadOnlyMemory<byte>? Value);
+internal readonly record struct RegistryChange(string Key, ReadOnlyMemory<byte>? Value);

@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.ComponentModel;
 using Microsoft.Extensions.Logging;
 using Sampan.Connections;
 using Sampan.Registry;
@@ -9,8 +8,7 @@ namespace Sampan.Discovery.Server.Registry;
 /// <summary>
 /// Follows all services, and selects the instances that get requests: the same ones that .NET programs use. Any thread.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class RegistryFollower : IAsyncDisposable
+internal sealed class RegistryFollower : IAsyncDisposable
 {
     // In large registries, the selection of instances takes milliseconds. Clients use a list for a second, so they can
     // get several changes together.

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using System.Security.Cryptography;
 using System.Text;
 using Sampan.Model;
@@ -6,8 +5,7 @@ using Sampan.Model;
 namespace Sampan.Server.Options;
 
 /// <summary>An initial member of a cluster. Its ID is a hash of its peer URL and the cluster's token.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ClusterMember
+internal sealed record ClusterMember
 {
     /// <summary>The name of the member.</summary>
     public required string Name { get; init; }

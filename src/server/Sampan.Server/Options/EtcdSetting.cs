@@ -1,10 +1,7 @@
-using System.ComponentModel;
-
 namespace Sampan.Server.Options;
 
 /// <summary>A setting of etcd whose feature this server does not have.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record EtcdSetting
+internal sealed record EtcdSetting
 {
     // The values that etcd reads as false, in flags and variables (Go's ParseBool) and in YAML.
     private static readonly string[] _no = ["false", "f", "0", "no", "off"];

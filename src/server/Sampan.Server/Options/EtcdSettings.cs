@@ -1,5 +1,3 @@
-using System.ComponentModel;
-
 namespace Sampan.Server.Options;
 
 /// <summary>
@@ -8,8 +6,7 @@ namespace Sampan.Server.Options;
 /// Without it, every client could access the data, or each member would start its own cluster. The server accepts all
 /// others, and the log lists them.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class EtcdSettings
+internal static class EtcdSettings
 {
     private const string UnknownTls = "this version has no such setting for TLS. Remove it, and use those that "
         + "`sampan server --help` lists.";

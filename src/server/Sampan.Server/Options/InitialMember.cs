@@ -1,12 +1,10 @@
-using System.ComponentModel;
 using Sampan.Io;
 using Sampan.Storage.Recovery;
 
 namespace Sampan.Server.Options;
 
 /// <summary>The settings that identify a member of a new cluster.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record InitialMember
+internal sealed record InitialMember
 {
     private InitialMember(string dataPath, string token, IReadOnlyList<ClusterMember> members, ClusterMember self)
     {

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using System.Globalization;
 using System.Net;
 using System.Net.Sockets;
@@ -9,8 +8,7 @@ using Sampan.Queue.Catalog;
 namespace Sampan.Server.Options;
 
 /// <summary>Reads the settings of the message queue.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class KafkaSettings
+internal static class KafkaSettings
 {
     /// <summary>The setting with the address at which the member listens.</summary>
     public const string Listen = "listen-kafka-address";

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using System.Net;
 using Sampan.Etcd.Runtime.Maintenance;
 using Sampan.Io;
@@ -7,8 +6,7 @@ using Sampan.Transport.Tls;
 namespace Sampan.Server.Options;
 
 /// <summary>The validated settings of one server.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ServerOptions
+internal sealed record ServerOptions
 {
     // An entry may fill at most a quarter of a segment, which is 16 MiB, including the bytes that are added to the
     // request.

@@ -1,12 +1,9 @@
-using System.ComponentModel;
-
 namespace Sampan.Server.Options;
 
 /// <summary>
 /// A setting of the server: its name as a flag without the dashes, its default value and its description.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record Setting
+internal sealed record Setting
 {
     /// <summary>The name. It is etcd's name if the setting means the same.</summary>
     public required string Name { get; init; }

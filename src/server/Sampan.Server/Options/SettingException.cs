@@ -1,12 +1,9 @@
-using System.ComponentModel;
-
 namespace Sampan.Server.Options;
 
 /// <summary>
 /// A setting is unknown, wrong, or contradicts another one. The message names it and the allowed values.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class SettingException : Exception
+internal sealed class SettingException : Exception
 {
     /// <summary>An exception without a message.</summary>
     public SettingException()

@@ -1,13 +1,10 @@
-using System.ComponentModel;
-
 namespace Sampan.Server.Options;
 
 /// <summary>
 /// The settings of a server, from flags, environment variables (<c>SAMPAN_NAME</c>, then <c>ETCD_NAME</c>) and a
 /// settings file. The first source that has a value takes precedence.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class Settings
+internal sealed class Settings
 {
     /// <summary>The prefix of Sampan's environment variables.</summary>
     public const string Prefix = "SAMPAN_";

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using Sampan.Io;
 using Sampan.Server.Logging;
 using Sampan.Server.Members;
@@ -8,8 +7,7 @@ using Sampan.Store;
 namespace Sampan.Server.Options;
 
 /// <summary>Reads the settings for the data directory that they name, which may already contain a store.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class StoredStore
+internal static class StoredStore
 {
     /// <summary>
     /// Returns the options for <see cref="MemberStart"/>. Throws <see cref="SettingException"/> for a wrong setting,

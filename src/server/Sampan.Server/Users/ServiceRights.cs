@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using System.Text;
 using Google.Protobuf;
 using Sampan.Base;
@@ -10,8 +9,7 @@ namespace Sampan.Server.Users;
 /// <summary>Lists the permissions that a .NET service needs.</summary>
 /// <param name="Service">The name of the service.</param>
 /// <param name="Root">The beginning of its etcd keys.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ServiceRights(string Service, string Root)
+internal sealed record ServiceRights(string Service, string Root)
 {
     /// <summary>The topics that it sends to.</summary>
     public IReadOnlyList<string> Sent { get; init; } = [];

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using Sampan.Base;
 using Sampan.Etcd.Machine.Users;
 using Sampan.Server.Discovery;
@@ -10,8 +9,7 @@ namespace Sampan.Server.Users;
 /// <c>NAME.grant</c> has its options for <c>sampan grant</c>. If the file <c>.users</c> exists, it names the
 /// users, and other files are ignored. No error quotes the content of a password file.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class UserFiles
+internal static class UserFiles
 {
     private const string GrantSuffix = ".grant", ListName = ".users";
     private const int PasswordBytesMax = 4096, GrantBytesMax = 1024 * 1024;

@@ -1,10 +1,7 @@
-using System.ComponentModel;
-
 namespace Sampan.Linearizability.Checks;
 
 /// <summary>The result of checking one property.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class CheckReport
+internal sealed class CheckReport
 {
     private const int FindingsMax = 100;
 

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using Sampan.Linearizability.Models;
 
 namespace Sampan.Linearizability.Checks;
@@ -7,8 +6,7 @@ namespace Sampan.Linearizability.Checks;
 /// Checks sets that only grow, where each element is added once: no element may be lost, appear without an addition, or
 /// disappear. For sets that are too large for <see cref="SetModel"/>.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class SetCheck
+internal static class SetCheck
 {
     /// <summary>
     /// Checks only the last answered read. It must contain every element whose addition was answered, and only elements

@@ -1,5 +1,4 @@
 using System.Collections;
-using System.ComponentModel;
 
 namespace Sampan.Linearizability.Models;
 
@@ -7,8 +6,7 @@ namespace Sampan.Linearizability.Models;
 /// An immutable sequence of strings with value equality: the state of sets and queues. Each change copies it, so it is
 /// for objects with some dozens of elements.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class Elements : IReadOnlyList<string>, IEquatable<Elements>
+internal sealed class Elements : IReadOnlyList<string>, IEquatable<Elements>
 {
     private readonly string[] _items;
     private readonly int _hash;

@@ -1,10 +1,7 @@
-using System.ComponentModel;
-
 namespace Sampan.Linearizability.Models;
 
 /// <summary>An operation on a queue.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum QueueAction
+internal enum QueueAction
 {
     /// <summary>Adds an element.</summary>
     Enqueue,

@@ -1,12 +1,9 @@
-using System.ComponentModel;
-
 namespace Sampan.Linearizability.Models;
 
 /// <summary>A request to a queue.</summary>
 /// <param name="Action">The operation.</param>
 /// <param name="Element">The element to add; null for a removal.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct QueueInput(QueueAction Action, string? Element = null)
+internal readonly record struct QueueInput(QueueAction Action, string? Element = null)
 {
     /// <inheritdoc/>
     public override string ToString() => Action == QueueAction.Enqueue ? $"enqueue {Element}" : "dequeue";

@@ -1,5 +1,3 @@
-using System.ComponentModel;
-
 namespace Sampan.Linearizability.Models;
 
 /// <summary>
@@ -7,8 +5,7 @@ namespace Sampan.Linearizability.Models;
 /// There is no model of a queue without order, because it would also be unknown which element an unanswered removal
 /// took.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class QueueModel : IModel<Elements, QueueInput, string>
+internal sealed class QueueModel : IModel<Elements, QueueInput, string>
 {
     /// <inheritdoc/>
     public Elements InitialState => Elements.Empty;

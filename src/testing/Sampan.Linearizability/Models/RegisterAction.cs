@@ -1,10 +1,7 @@
-using System.ComponentModel;
-
 namespace Sampan.Linearizability.Models;
 
 /// <summary>An operation on a register.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum RegisterAction
+internal enum RegisterAction
 {
     /// <summary>Reads its value.</summary>
     Read,

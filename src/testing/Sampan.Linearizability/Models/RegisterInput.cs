@@ -1,10 +1,7 @@
-using System.ComponentModel;
-
 namespace Sampan.Linearizability.Models;
 
 /// <summary>Creates inputs of a <see cref="RegisterModel{TValue}"/>.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class RegisterInput
+internal static class RegisterInput
 {
     /// <summary>Reads a register; without a key, the only one.</summary>
     public static RegisterInput<TValue> Read<TValue>(string? key = null) =>
@@ -21,8 +18,7 @@ public static class RegisterInput
 
 /// <summary>A request to a register.</summary>
 /// <typeparam name="TValue">The type of values.</typeparam>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct RegisterInput<TValue>
+internal readonly record struct RegisterInput<TValue>
 {
     /// <summary>The operation.</summary>
     public required RegisterAction Action { get; init; }

@@ -1,5 +1,3 @@
-using System.ComponentModel;
-
 namespace Sampan.Linearizability.Models;
 
 /// <summary>
@@ -7,8 +5,7 @@ namespace Sampan.Linearizability.Models;
 /// check is fast.
 /// </summary>
 /// <typeparam name="TValue">The type of values; a nullable type for registers that start as nil.</typeparam>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class RegisterModel<TValue> : IModel<TValue?, RegisterInput<TValue>, RegisterOutput<TValue>>
+internal sealed class RegisterModel<TValue> : IModel<TValue?, RegisterInput<TValue>, RegisterOutput<TValue>>
 {
     private static readonly EqualityComparer<TValue?> _values = EqualityComparer<TValue?>.Default;
 

@@ -1,11 +1,8 @@
-using System.ComponentModel;
-
 namespace Sampan.Linearizability.Models;
 
 /// <summary>The answer of a register.</summary>
 /// <typeparam name="TValue">The type of values.</typeparam>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct RegisterOutput<TValue>
+internal readonly record struct RegisterOutput<TValue>
 {
     /// <summary>The value that was read.</summary>
     public TValue? Value { get; init; }

@@ -1,10 +1,7 @@
-using System.ComponentModel;
-
 namespace Sampan.Linearizability.Models;
 
 /// <summary>An operation on a key of a store with revisions.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum RevisionedAction
+internal enum RevisionedAction
 {
     /// <summary>Reads a key.</summary>
     Get,

@@ -1,10 +1,7 @@
-using System.ComponentModel;
-
 namespace Sampan.Linearizability.Models;
 
 /// <summary>A request to a store with revisions.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct RevisionedInput
+internal readonly record struct RevisionedInput
 {
     /// <summary>The operation.</summary>
     public required RevisionedAction Action { get; init; }

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using Sampan.Base;
 
 namespace Sampan.Linearizability.Models;
@@ -8,8 +7,7 @@ namespace Sampan.Linearizability.Models;
 /// operations. So this order is first compared with real time, in O(n log n). After that, a search is needed only for
 /// the positions of unanswered changes.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class RevisionedKvChecker
+internal static class RevisionedKvChecker
 {
     /// <summary>
     /// Checks a history of single-key operations. The store is one object, so contradictions between different keys are

@@ -1,5 +1,3 @@
-using System.ComponentModel;
-
 namespace Sampan.Linearizability.Models;
 
 /// <summary>
@@ -7,8 +5,7 @@ namespace Sampan.Linearizability.Models;
 /// each answer contains the store's revision, and each read also the key's mod revision. A key is a partition. Use this
 /// model only through <see cref="RevisionedKvChecker"/>, which checks the relations between keys.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class RevisionedKvModel : IModel<RevisionedState, RevisionedInput, RevisionedOutput>
+internal sealed class RevisionedKvModel : IModel<RevisionedState, RevisionedInput, RevisionedOutput>
 {
     /// <summary>Creates a model of a store that starts at this revision, without keys.</summary>
     public RevisionedKvModel(long initialRevision = 0) =>

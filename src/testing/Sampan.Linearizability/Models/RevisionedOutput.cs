@@ -1,10 +1,7 @@
-using System.ComponentModel;
-
 namespace Sampan.Linearizability.Models;
 
 /// <summary>The answer of a store with revisions.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct RevisionedOutput
+internal readonly record struct RevisionedOutput
 {
     /// <summary>
     /// The store's revision in the response header: for a change, the revision that it created; otherwise, the newest

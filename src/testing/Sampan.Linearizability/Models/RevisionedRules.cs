@@ -1,5 +1,3 @@
-using System.ComponentModel;
-
 namespace Sampan.Linearizability.Models;
 
 /// <summary>Properties of the store of a <see cref="RevisionedKvChecker"/>.</summary>
@@ -8,5 +6,4 @@ namespace Sampan.Linearizability.Models;
 /// Whether other clients write too, so that revisions may be missing from the history. Otherwise, each missing revision
 /// must belong to an unanswered change.
 /// </param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct RevisionedRules(long InitialRevision = 0, bool MayHaveGaps = false);
+internal readonly record struct RevisionedRules(long InitialRevision = 0, bool MayHaveGaps = false);

@@ -1,13 +1,10 @@
-using System.ComponentModel;
-
 namespace Sampan.Linearizability.Models;
 
 /// <summary>
 /// The state of one key of a store with revisions. The revision of an unanswered change is first known only as a range.
 /// Later answers narrow the range.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct RevisionedState
+internal readonly record struct RevisionedState
 {
     /// <summary>The value; null if the key does not exist.</summary>
     public string? Value { get; init; }

@@ -1,10 +1,7 @@
-using System.ComponentModel;
-
 namespace Sampan.Linearizability.Models;
 
 /// <summary>An operation on a set.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum SetAction
+internal enum SetAction
 {
     /// <summary>Reads all its elements.</summary>
     Read,

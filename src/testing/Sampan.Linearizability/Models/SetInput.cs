@@ -1,12 +1,9 @@
-using System.ComponentModel;
-
 namespace Sampan.Linearizability.Models;
 
 /// <summary>A request to a set.</summary>
 /// <param name="Action">The operation.</param>
 /// <param name="Element">The element; null only for a read.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct SetInput(SetAction Action, string? Element = null)
+internal readonly record struct SetInput(SetAction Action, string? Element = null)
 {
     /// <inheritdoc/>
     public override string ToString() => Action switch

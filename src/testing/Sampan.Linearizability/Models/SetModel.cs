@@ -1,13 +1,10 @@
-using System.ComponentModel;
-
 namespace Sampan.Linearizability.Models;
 
 /// <summary>
 /// A set that starts empty. A read returns all elements at the same time. For sets of some dozens of elements;
 /// <see cref="Checks.SetCheck"/> checks larger ones that only grow.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class SetModel : IModel<Elements, SetInput, Elements>
+internal sealed class SetModel : IModel<Elements, SetInput, Elements>
 {
     /// <inheritdoc/>
     public Elements InitialState => Elements.Empty;

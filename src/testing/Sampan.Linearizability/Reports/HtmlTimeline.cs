@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using System.Text;
 
 namespace Sampan.Linearizability.Reports;
@@ -9,8 +8,7 @@ namespace Sampan.Linearizability.Reports;
 /// linearizable, the page also shows the operation that could not be placed and the states in which it was tried. A
 /// tooltip on each bar shows the details.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class HtmlTimeline
+internal static class HtmlTimeline
 {
     /// <summary>
     /// Appends the page. It shows the partition that is not linearizable or, if there is none, the first partitions

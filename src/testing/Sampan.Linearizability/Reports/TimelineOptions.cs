@@ -1,10 +1,7 @@
-using System.ComponentModel;
-
 namespace Sampan.Linearizability.Reports;
 
 /// <summary>Limits of a timeline.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record TimelineOptions
+internal sealed record TimelineOptions
 {
     /// <summary>The title of the page.</summary>
     public string Title { get; init; } = "History";

@@ -1,10 +1,7 @@
-using System.ComponentModel;
-
 namespace Sampan.Linearizability.Transactions;
 
 /// <summary>A violation of transaction isolation.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class Anomaly
+internal sealed class Anomaly
 {
     internal Anomaly(AnomalyKind kind, string description)
     {

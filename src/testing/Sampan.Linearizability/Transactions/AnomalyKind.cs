@@ -1,10 +1,7 @@
-using System.ComponentModel;
-
 namespace Sampan.Linearizability.Transactions;
 
 /// <summary>Kinds of anomalies, with the names of Adya (1999) and of Kingsbury and Alvaro (2020).</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum AnomalyKind
+internal enum AnomalyKind
 {
     /// <summary>A cycle of write dependencies only: the writes of transactions are interleaved.</summary>
     G0,

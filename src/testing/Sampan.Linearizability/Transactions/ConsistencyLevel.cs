@@ -1,10 +1,7 @@
-using System.ComponentModel;
-
 namespace Sampan.Linearizability.Transactions;
 
 /// <summary>Consistency levels of transactions. Each level includes the previous ones.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum ConsistencyLevel
+internal enum ConsistencyLevel
 {
     /// <summary>Writes of transactions are not interleaved (no G0).</summary>
     ReadUncommitted,

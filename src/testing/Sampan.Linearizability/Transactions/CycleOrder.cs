@@ -1,10 +1,7 @@
-using System.ComponentModel;
-
 namespace Sampan.Linearizability.Transactions;
 
 /// <summary>The order that a cycle depends on, in addition to what transactions read and wrote.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum CycleOrder
+internal enum CycleOrder
 {
     /// <summary>No other order.</summary>
     Data,

@@ -1,10 +1,7 @@
-using System.ComponentModel;
-
 namespace Sampan.Linearizability.Transactions;
 
 /// <summary>An edge of a cycle: the first transaction must come before the second one.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct Dependency
+internal readonly record struct Dependency
 {
     /// <summary>The transaction that must come first.</summary>
     public required OperationId From { get; init; }

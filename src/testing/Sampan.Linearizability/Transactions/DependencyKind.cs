@@ -1,11 +1,8 @@
-using System.ComponentModel;
-
 namespace Sampan.Linearizability.Transactions;
 
 /// <summary>Why one transaction must come before another.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
 [Flags]
-public enum DependencyKind
+internal enum DependencyKind
 {
     /// <summary>No reason.</summary>
     None = 0,

@@ -1,5 +1,3 @@
-using System.ComponentModel;
-
 namespace Sampan.Linearizability.Transactions;
 
 /// <summary>
@@ -13,8 +11,7 @@ namespace Sampan.Linearizability.Transactions;
 /// cycles. Synchronous, deterministic, on the caller's thread.
 /// </para>
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class ListAppendChecker
+internal static class ListAppendChecker
 {
     /// <summary>
     /// Checks a history whose steps are <see cref="TransactionAction.Append"/> and

@@ -1,13 +1,10 @@
-using System.ComponentModel;
-
 namespace Sampan.Linearizability.Transactions;
 
 /// <summary>
 /// The steps of a transaction, in order. In a history of transactions, the input contains the requested steps, with
 /// reads without values. The output contains the same steps with the values that were read.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class Transaction
+internal sealed class Transaction
 {
     /// <summary>Creates a transaction with these steps.</summary>
     public Transaction(params IEnumerable<TransactionStep> steps) => Steps = [.. steps];

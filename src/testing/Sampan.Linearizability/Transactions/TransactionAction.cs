@@ -1,10 +1,7 @@
-using System.ComponentModel;
-
 namespace Sampan.Linearizability.Transactions;
 
 /// <summary>The kind of a transaction's step.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum TransactionAction
+internal enum TransactionAction
 {
     /// <summary>Reads a whole list.</summary>
     ReadList,

@@ -1,10 +1,7 @@
-using System.ComponentModel;
-
 namespace Sampan.Linearizability.Transactions;
 
 /// <summary>Limits of a check of transactions. It takes linear time, except for the search for short cycles.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record TransactionCheckOptions
+internal sealed record TransactionCheckOptions
 {
     /// <summary>The number of anomalies to describe. All are counted.</summary>
     public int AnomaliesMax { get; init; } = 100;

@@ -1,10 +1,7 @@
-using System.ComponentModel;
-
 namespace Sampan.Linearizability.Transactions;
 
 /// <summary>The result of a check of transactions.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class TransactionReport
+internal sealed class TransactionReport
 {
     internal TransactionReport(AnomalyList anomalies, bool isComplete, bool areCyclesExact)
     {

@@ -1,10 +1,7 @@
-using System.ComponentModel;
-
 namespace Sampan.Linearizability.Transactions;
 
 /// <summary>One step of a transaction on one key. Immutable.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class TransactionStep
+internal sealed class TransactionStep
 {
     private TransactionStep(TransactionAction action, string key, long? value, long[]? elements)
     {

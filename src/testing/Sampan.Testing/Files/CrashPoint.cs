@@ -1,10 +1,7 @@
-using System.ComponentModel;
-
 namespace Sampan.Testing.Files;
 
 /// <summary>The point of a call at which the process ends.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum CrashPoint
+internal enum CrashPoint
 {
     /// <summary>Before the call has any effect.</summary>
     Before = 0,

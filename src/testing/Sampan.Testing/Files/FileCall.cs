@@ -1,5 +1,3 @@
-using System.ComponentModel;
-
 namespace Sampan.Testing.Files;
 
 /// <summary>A call of a file system, which is reported before it takes effect.</summary>
@@ -7,5 +5,4 @@ namespace Sampan.Testing.Files;
 /// <param name="Kind">The kind of the call.</param>
 /// <param name="Path">The file or directory; for a rename, the old name.</param>
 /// <param name="SizeBytes">The number of bytes to read or write; 0 for all other calls.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct FileCall(long Number, FileCallKind Kind, string Path, int SizeBytes);
+internal readonly record struct FileCall(long Number, FileCallKind Kind, string Path, int SizeBytes);

@@ -1,10 +1,7 @@
-using System.ComponentModel;
-
 namespace Sampan.Testing.Files;
 
 /// <summary>The kinds of calls of a file system, which can be counted, delayed and failed separately.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum FileCallKind
+internal enum FileCallKind
 {
     /// <summary>Opening a file, or creating it.</summary>
     Open = 0,

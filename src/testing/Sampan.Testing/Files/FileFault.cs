@@ -1,11 +1,9 @@
-using System.ComponentModel;
 using Sampan.Io;
 
 namespace Sampan.Testing.Files;
 
 /// <summary>A planned failure of a call.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record FileFault
+internal sealed record FileFault
 {
     /// <summary>The kind of calls that can fail.</summary>
     public required FileCallKind Kind { get; init; }

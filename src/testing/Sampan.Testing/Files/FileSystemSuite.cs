@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using Sampan.Base;
 using Sampan.Io;
 
@@ -9,8 +8,7 @@ namespace Sampan.Testing.Files;
 /// <see cref="SuiteFailedException"/>. A test runs each of <see cref="Names"/> in a new, empty directory. The behavior
 /// after a crash is not included, because a program cannot test it from inside.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class FileSystemSuite
+internal sealed class FileSystemSuite
 {
     private readonly IFileSystem _files;
     private readonly string _folder;

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using Sampan.Base;
 
 namespace Sampan.Testing.Files;
@@ -8,8 +7,7 @@ namespace Sampan.Testing.Files;
 /// take simulated time. A crash during that time must find the disk in the state of that time. So each change has a
 /// time stamp, and is final only when no crash can occur before its end.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface IFileTime
+internal interface IFileTime
 {
     /// <summary>The local time of the calling simulated thread.</summary>
     Instant Now { get; }

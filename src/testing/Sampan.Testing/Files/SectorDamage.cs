@@ -1,10 +1,7 @@
-using System.ComponentModel;
-
 namespace Sampan.Testing.Files;
 
 /// <summary>Damage to a sector that the disk does not report.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum SectorDamage
+internal enum SectorDamage
 {
     /// <summary>One bit is flipped.</summary>
     FlippedBit = 0,

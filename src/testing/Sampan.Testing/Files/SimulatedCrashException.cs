@@ -1,13 +1,10 @@
-using System.ComponentModel;
-
 namespace Sampan.Testing.Files;
 
 /// <summary>
 /// The simulated process crashed, and the call never returns to it. It is not an <see cref="IOException"/>, so code
 /// that handles disk failures does not catch it.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class SimulatedCrashException : Exception
+internal sealed class SimulatedCrashException : Exception
 {
     /// <summary>Creates an exception without a message.</summary>
     public SimulatedCrashException()

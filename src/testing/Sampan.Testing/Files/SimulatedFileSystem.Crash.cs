@@ -4,7 +4,7 @@ using Sampan.Io;
 namespace Sampan.Testing.Files;
 
 /// <content>Copies the disk, and simulates crashes and damage.</content>
-public sealed partial class SimulatedFileSystem
+internal sealed partial class SimulatedFileSystem
 {
     /// <summary>
     /// Returns an independent copy of the whole disk, with synced and unsynced data and counters. Open files, locks,

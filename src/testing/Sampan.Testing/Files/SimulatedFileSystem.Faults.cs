@@ -4,7 +4,7 @@ using Sampan.Io;
 namespace Sampan.Testing.Files;
 
 /// <content>The common part of all calls: counters, time, faults and planned crashes.</content>
-public sealed partial class SimulatedFileSystem
+internal sealed partial class SimulatedFileSystem
 {
     /// <summary>The number of calls.</summary>
     public long CallCount { get; private set; }

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using Sampan.Base;
 using Sampan.Io;
 
@@ -19,8 +18,7 @@ namespace Sampan.Testing.Files;
 /// operating system, and relative paths start at the root.
 /// </para>
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed partial class SimulatedFileSystem : IFileSystem
+internal sealed partial class SimulatedFileSystem : IFileSystem
 {
     private static readonly char[] _separators = [Path.DirectorySeparatorChar, Path.AltDirectorySeparatorChar];
 

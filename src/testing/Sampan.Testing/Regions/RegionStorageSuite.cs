@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using Sampan.Base;
 using Sampan.Engine;
 
@@ -9,8 +8,7 @@ namespace Sampan.Testing.Regions;
 /// <see cref="SuiteFailedException"/>. A test runs each of <see cref="Names"/> on a new, empty storage. The behavior
 /// after a crash is not included, because a program cannot test it from inside.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class RegionStorageSuite
+internal sealed class RegionStorageSuite
 {
     private static readonly Comparer<byte[]> _byBytes =
         Comparer<byte[]>.Create((left, right) => left.AsSpan().SequenceCompareTo(right));

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using Sampan.Base;
 using Sampan.Engine;
 
@@ -8,8 +7,7 @@ namespace Sampan.Testing.Regions;
 /// An <see cref="IRegionStorage"/> in memory, whose <see cref="Crash"/> loses what a real one can lose. Only its views
 /// are thread-safe.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class SimulatedRegionStorage : IRegionStorage
+internal sealed class SimulatedRegionStorage : IRegionStorage
 {
     private readonly BTreeEngine _keys = new(new ValueBlocks());
 

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using Sampan.Base;
 
 namespace Sampan.Testing.Workers;
@@ -7,8 +6,7 @@ namespace Sampan.Testing.Workers;
 /// Keeps the order of a stream on a <see cref="SimulatedTimeline"/>, which randomizes the order of events at the same
 /// instant. Each arrival is at least one tick after the previous one.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class ArrivalOrder
+internal sealed class ArrivalOrder
 {
     private Instant _last;
 

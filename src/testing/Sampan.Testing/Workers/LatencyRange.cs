@@ -1,11 +1,9 @@
-using System.ComponentModel;
 using Sampan.Base;
 
 namespace Sampan.Testing.Workers;
 
 /// <summary>A range of durations, both ends included.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct LatencyRange(TimeSpan Least, TimeSpan Most)
+internal readonly record struct LatencyRange(TimeSpan Least, TimeSpan Most)
 {
     /// <summary>Creates a range in microseconds.</summary>
     public static LatencyRange Microseconds(int least, int most)

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using Sampan.Base;
 
 namespace Sampan.Testing.Workers;
@@ -8,8 +7,7 @@ namespace Sampan.Testing.Workers;
 /// that compares instants of two stores or assumes that two clocks run at the same rate. The wall clock can have an
 /// additional offset.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class SimulatedClock : TimeProvider
+internal sealed class SimulatedClock : TimeProvider
 {
     private static readonly DateTimeOffset _epoch = new(2000, 1, 1, 0, 0, 0, TimeSpan.Zero);
 

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using Sampan.Base;
 
 namespace Sampan.Testing.Workers;
@@ -7,8 +6,7 @@ namespace Sampan.Testing.Workers;
 /// Completes requests as events. They run later than the local time of the worker that completed them, and never during
 /// its round. As on the thread pool, they can overtake each other. A crash cancels those that are later than it.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class SimulatedCompletionQueue : ICompletionQueue
+internal sealed class SimulatedCompletionQueue : ICompletionQueue
 {
     private readonly SimulatedProcess _process;
 

@@ -1,12 +1,9 @@
-using System.ComponentModel;
-
 namespace Sampan.Testing.Workers;
 
 /// <summary>
 /// The durations of operations in a simulated process. A simulator can change them, for example to simulate slow disks.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record SimulatedLatencies
+internal sealed record SimulatedLatencies
 {
     /// <summary>The processor time of a worker's round; at least one tick, so that time always advances.</summary>
     public LatencyRange Cpu { get; init; } = LatencyRange.Microseconds(1, 50);

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using Sampan.Base;
 using Sampan.Io;
 using Sampan.Testing.Files;
@@ -33,8 +32,7 @@ namespace Sampan.Testing.Workers;
 /// time.
 /// </para>
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class SimulatedProcess
+internal sealed class SimulatedProcess
 {
     private readonly List<SimulatedThread> _threads = [];
     private readonly SimulatedOrders _orders = new();

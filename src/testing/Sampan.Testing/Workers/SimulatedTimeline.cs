@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using Sampan.Base;
 using Sampan.Io;
 
@@ -13,8 +12,7 @@ namespace Sampan.Testing.Workers;
 /// clock with another origin and rate, which only its workers see.
 /// </para>
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class SimulatedTimeline
+internal sealed class SimulatedTimeline
 {
     private readonly PriorityQueue<Action, Moment> _events = new();
     private readonly Prng _prng;

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using Sampan.Base;
 
 namespace Sampan.Testing.Workers;
@@ -8,8 +7,7 @@ namespace Sampan.Testing.Workers;
 /// alternately, in the order in which they were added, and share its local time. Threads that are ready at the same
 /// instant run in a random order. The watchdog's limits work as for real threads.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class SimulatedWorkerRunner : IWorkerRunner
+internal sealed class SimulatedWorkerRunner : IWorkerRunner
 {
     private readonly SimulatedProcess _process;
     private bool _hasStarted;

@@ -179,7 +179,7 @@ public sealed class LogAppendTests
     [Theory]
     [InlineData(FileCallKind.Write)]
     [InlineData(FileCallKind.SyncData)]
-    public void The_first_failure_is_the_last(FileCallKind kind)
+    internal void The_first_failure_is_the_last(FileCallKind kind)
     {
         var disk = LogScripts.Disk();
         using var log = LogScripts.Open(disk);

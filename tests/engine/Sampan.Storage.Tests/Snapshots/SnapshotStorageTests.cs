@@ -81,7 +81,7 @@ public sealed class SnapshotStorageTests : SnapshotSuite
     [InlineData(FileCallKind.Sync, FileFailure.NoSpace)]
     [InlineData(FileCallKind.SyncDirectory, FileFailure.Device)]
     [InlineData(FileCallKind.SyncDirectory, FileFailure.NoSpace)]
-    public void A_failed_sync_is_passed_on(FileCallKind kind, FileFailure reason)
+    internal void A_failed_sync_is_passed_on(FileCallKind kind, FileFailure reason)
     {
         var whole = Disks.WithData();
         var before = whole.CountOf(kind);

@@ -15,7 +15,7 @@ public sealed class KvServiceTests
     private readonly ServicesUnderTest _services = new();
 
     /// <summary>Requests that are refused before anything is proposed.</summary>
-    public static TheoryData<string, string, byte[], GrpcStatusCode, string> Refusals { get; } = new()
+    public static TheoryData<string, string, byte[], Enum, string> Refusals { get; } = new()
     {
         { "put without key", "KV/Put", Bytes(new PutRequest()), GrpcStatusCode.InvalidArgument, "key is not provided" },
         {
@@ -83,7 +83,7 @@ public sealed class KvServiceTests
 
     [Theory]
     [MemberData(nameof(Refusals), DisableDiscoveryEnumeration = true)]
-    public async Task What_is_wrong_with_a_request_is_told_at_the_door(
+    internal async Task What_is_wrong_with_a_request_is_told_at_the_door(
         string what, string method, byte[] request, GrpcStatusCode code, string text)
     {
         Assert.NotEmpty(what);

@@ -94,7 +94,7 @@ public sealed class MaintenanceServiceTests
     [Theory]
     [InlineData(AlarmType.Nospace, GrpcStatusCode.Ok, GrpcStatusCode.ResourceExhausted)]
     [InlineData(AlarmType.Corrupt, GrpcStatusCode.DataLoss, GrpcStatusCode.DataLoss)]
-    public async Task An_activated_alarm_refuses_requests_until_it_is_deactivated(
+    internal async Task An_activated_alarm_refuses_requests_until_it_is_deactivated(
         AlarmType type, GrpcStatusCode ofReads, GrpcStatusCode ofPuts)
     {
         var alarm = new AlarmMember { MemberID = 2, Alarm = type };

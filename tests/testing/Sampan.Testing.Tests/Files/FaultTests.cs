@@ -141,7 +141,7 @@ public sealed class FaultTests
     [InlineData(FileCallKind.Sync)]
     [InlineData(FileCallKind.SyncData)]
     [InlineData(FileCallKind.SyncDirectory)]
-    public void A_failed_sync_is_the_disks_end_for_want_of_space_too(FileCallKind kind)
+    internal void A_failed_sync_is_the_disks_end_for_want_of_space_too(FileCallKind kind)
     {
         using var file = _files.Open("f", FileOpenMode.CreateNew);
         _files.AddFault(new FileFault { Kind = kind, Failure = FileFailure.NoSpace });
@@ -217,7 +217,7 @@ public sealed class FaultTests
     [InlineData(CrashPoint.Before)]
     [InlineData(CrashPoint.Midway)]
     [InlineData(CrashPoint.After)]
-    public void A_script_can_be_crashed_at_each_of_its_calls(CrashPoint moment)
+    internal void A_script_can_be_crashed_at_each_of_its_calls(CrashPoint moment)
     {
         Replace(_files, "new");
         var calls = _files.CallCount;

@@ -8,7 +8,6 @@ namespace Sampan;
 /// Cleans and cuts text that a user or another client wrote, before it reaches a terminal, a log or a message. Without
 /// this, the text could move the cursor, forge a log line, reverse the words around it, or fill a disk.
 /// </summary>
-/// <remarks>Sampan.Etcd and Sampan.Server compile this file too, because they do not reference the client.</remarks>
 internal static class PlainText
 {
     /// <summary>The limit for a name, such as a key, a user or an ID.</summary>
