@@ -148,7 +148,7 @@ internal static class ImportCommand
         {
             try
             {
-                await placement.SetRuleAsync(rule, warnings, cancellation);
+                await placement.SetRuleAsync(rule, cancellation);
                 return null;
             }
             catch (CommandException refusal)

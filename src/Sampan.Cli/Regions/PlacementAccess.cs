@@ -8,7 +8,6 @@ using Sampan.Placement.Queries;
 using Sampan.Placement.Rules;
 using Sampan.Placement.State;
 using Sampan.Placement.Steps;
-using Sampan.Routing;
 
 namespace Sampan.Cli.Regions;
 
@@ -108,21 +107,9 @@ internal sealed class PlacementAccess
         ICommand<PlacementState, TResult> command, CancellationToken cancellation) =>
         _group.ProposeAsync(command, cancellation);
 
-    /// <summary>Sets a rule, and returns whether its prefix had none. Warns if the rule cannot inherit yet.</summary>
-    public async Task<bool> SetRuleAsync(PlacementRule rule, TextWriter warnings, CancellationToken cancellation)
-    {
-        var change = await RuleChange.MakeAsync(
-            rule, command => ProposeAsync(command, cancellation), () => ReadAsync(new ListRules(), cancellation));
-        if (change.Obstacle is { } obstacle)
-        {
-            await Running.WriteLineAsync(
-                warnings,
-                $"The rule of {RuleCommand.TextOf(rule.Prefix)} does not follow changes of its enclosing rule until "
-                + $"you set it again: {obstacle.TrimEnd('.')}.");
-        }
-
-        return change.IsNew;
-    }
+    /// <summary>Sets a rule, and returns whether its prefix had none.</summary>
+    public ValueTask<bool> SetRuleAsync(PlacementRule rule, CancellationToken cancellation) =>
+        ProposeAsync(SetRule.CommandOf(rule), cancellation);
 
     /// <summary>The name of a member; its ID if it is not known.</summary>
     public string NameOf(ulong member) => Text.NameOf(member);

@@ -130,7 +130,7 @@ internal static class RuleCommand
             };
         }
 
-        var isNew = await placement.SetRuleAsync(rule, console.Error, cancellation);
+        var isNew = await placement.SetRuleAsync(rule, cancellation);
         var lack = LackOf(rule.InheritFrom(rules), placement);
         return await RegionCommand.SayAsync(
             parsed, $"{(isNew ? "Set" : "Replaced")} the rule of {TextOf(rule.Prefix)}.{lack}");

@@ -13,8 +13,7 @@ namespace Sampan;
 /// between the reads of another client. These delays are random, so each client that waits has the same chance.
 /// </para>
 /// <para>
-/// A stored queue would need a second key, for which the user may have no permission, or another value, which clients
-/// of earlier releases cannot read.
+/// A stored queue would need a second key, for which the user may have no permission, or another format of the value.
 /// </para>
 /// </remarks>
 internal sealed class LockQueues(TimeProvider time)

@@ -1,4 +1,5 @@
 using Sampan.Placement.Commands;
+using Sampan.Placement.Earlier;
 using Sampan.Placement.Queries;
 
 namespace Sampan.Placement;
@@ -7,16 +8,12 @@ namespace Sampan.Placement;
 internal static class PlacementCommands
 {
     /// <summary>Creates the set, which all stores and clients of the group use.</summary>
-    public static CommandSet<PlacementState> CreateSet() =>
-        CreateFirstSet().Command<UpgradeRegions>("upgrade-regions").Query<ReadUpgrade>("read-upgrade")
-            .Command<SetInheritingRule>(SetInheritingRule.Name).Query<ReadSequenceFloor>("read-sequence-floor");
-
-    /// <summary>Creates the set of releases that know only the first set of region commands.</summary>
-    internal static CommandSet<PlacementState> CreateFirstSet() => new CommandSet<PlacementState>(PlacementJson.Default)
+    public static CommandSet<PlacementState> CreateSet() => new CommandSet<PlacementState>(PlacementJson.Default)
         .Command<Report>("report")
         .Command<Decide>("decide")
         .Command<EndGoal>("end-goal")
         .Command<SetRule>("set-rule")
+        .Command<SetInheritingRule>("set-inheriting-rule")
         .Command<RemoveRule>("remove-rule")
         .Command<DrainStore>("drain-store")
         .Command<RemoveStore>("remove-store")
@@ -29,6 +26,7 @@ internal static class PlacementCommands
         .Command<DemandQueue>("demand-queue")
         .Command<AddQueueRegions>("add-queue-regions")
         .Command<RescueQueueRegion>("rescue-queue-region")
+        .Command<UpgradeRegions>("upgrade-regions")
         .Query<ListWarnings>("list-warnings")
         .Query<ReadRoutes>("read-routes")
         .Query<ListStores>("list-stores")
@@ -37,5 +35,7 @@ internal static class PlacementCommands
         .Query<ListDecisions>("list-decisions")
         .Query<ListRules>("list-rules")
         .Query<AreKeptTogether>("are-kept-together")
+        .Query<ReadUpgrade>("read-upgrade")
+        .Query<ReadSequenceFloor>("read-sequence-floor")
         .Query<ReadPause>("read-pause");
 }

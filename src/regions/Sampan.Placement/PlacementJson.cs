@@ -1,5 +1,6 @@
 using System.Text.Json.Serialization;
 using Sampan.Placement.Commands;
+using Sampan.Placement.Earlier;
 using Sampan.Placement.Queries;
 using Sampan.Placement.Rules;
 using Sampan.Placement.State;

@@ -24,7 +24,7 @@ internal sealed class PlacementState
     /// <summary>
     /// The version of the stored state. A later one throws an <see cref="InvalidDataException"/>, because this release
     /// would drop the fields that it does not know. It is 2 with the message queue, 3 with rules that inherit, and 4
-    /// with both, so a cluster can return to a release without what it has never used.
+    /// with both.
     /// </summary>
     public int Format
     {
@@ -42,7 +42,10 @@ internal sealed class PlacementState
     [JsonIgnore]
     public bool HasInheritance => Format >= InheritanceFormat;
 
-    /// <summary>Whether regions accept batches, keys that expire and backups.</summary>
+    /// <summary>
+    /// Whether stores and clients of version 0.4 may use batches, keys that expire and backups, without asking all
+    /// members first.
+    /// </summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool AreRegionsUpgraded { get; set; }
 
@@ -87,7 +90,7 @@ internal sealed class PlacementState
 
     /// <summary>
     /// The highest revision before the first import since the last restore, recovery or rescue; null without such an
-    /// import. A release that drops this field only makes sequences skip numbers, so it can still be a replica.
+    /// import.
     /// </summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public ulong? SequenceFloor { get; set; }

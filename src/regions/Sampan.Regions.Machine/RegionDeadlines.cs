@@ -11,20 +11,8 @@ namespace Sampan.Regions.Machine;
 internal readonly record struct RegionDeadlines(
     long ExpiryTicks, long ViewTicks, WriteHold Hold, ulong OldestRow = 0, ulong LastRow = 0)
 {
-    /// <inheritdoc cref="State.RegionState.HasPresenceSteps"/>
-    public bool HasPresenceSteps { get; init; }
-
-    /// <inheritdoc cref="State.RegionState.SharesKeys"/>
-    public bool SharesKeys { get; init; }
-
     /// <inheritdoc cref="State.RegionState.SharesNumbers"/>
     public bool SharesNumbers { get; init; }
-
-    /// <inheritdoc cref="State.RegionState.HasRanges"/>
-    public bool HasRanges { get; init; }
-
-    /// <inheritdoc cref="State.RegionState.HasMessages"/>
-    public bool HasMessages { get; init; }
 
     /// <inheritdoc cref="Outbox.RegionOutbox.Stored"/>
     public long StoredMessages { get; init; }

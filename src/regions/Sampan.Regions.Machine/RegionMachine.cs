@@ -95,11 +95,7 @@ internal sealed class RegionMachine : IStateMachine
     public RegionDeadlines Deadlines =>
         new(_state.NextExpiryTicks, ViewEndTicks, _state.Hold, _rows.Oldest, _state.LastRow)
         {
-            HasPresenceSteps = _state.HasPresenceSteps,
-            SharesKeys = _state.SharesKeys,
             SharesNumbers = _state.SharesNumbers,
-            HasRanges = _state.HasRanges,
-            HasMessages = _state.HasMessages,
             StoredMessages = _writer.Outbox.Stored,
             Conflicts = _answeredConflicts,
         };

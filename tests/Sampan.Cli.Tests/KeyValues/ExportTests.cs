@@ -1,8 +1,6 @@
 using System.CommandLine;
 using System.Globalization;
-using Google.Protobuf;
 using Sampan.Cli.Commands;
-using Sampan.Protocol.Etcd;
 using Sampan.TestClusters;
 
 namespace Sampan.Cli.Tests.KeyValues;
@@ -39,21 +37,19 @@ public sealed class ExportTests : IDisposable
     }
 
     [Fact]
-    public async Task Without_a_point_in_time_an_export_warns_or_fails()
+    public async Task The_output_of_a_scan_with_a_key_in_quotes_is_imported()
     {
         await using var store = await new TestStore(TestStore.OptionsOf(1, _folder)[0]).StartAsync();
         string[] at = ["--endpoints", store.Options.ClientUrls[0]];
-        await store.CallAsync<PutRequest, PutResponse>(
-            new() { Key = ByteString.CopyFromUtf8("/sampan/upgrade/hold"), Value = ByteString.CopyFromUtf8("none") });
-        Assert.Equal(0, (await CommandRun.OfAsync(["kv", "put", "a", "1", .. at])).Code);
+        var file = Path.Combine(_folder, "keys.txt");
+        Assert.Equal(0, (await CommandRun.OfAsync(["kv", "put", @"\x22a\x22", "1", .. at])).Code);
+        var scan = await CommandRun.OfAsync(["kv", "scan", .. at]);
+        await File.WriteAllTextAsync(file, scan.Output);
+        Assert.Equal(0, (await CommandRun.OfAsync(["kv", "delete", @"\x22a\x22", .. at])).Code);
 
-        var warned = await CommandRun.OfAsync(["kv", "export", "-", .. at]);
-        var refused = await CommandRun.OfAsync(["kv", "export", "-", "--defaults", "0.3", .. at]);
+        Assert.Equal(0, (await CommandRun.OfAsync(["kv", "import", file, .. at])).Code);
 
-        Assert.Equal((0, 1), (warned.Code, refused.Code));
-        Assert.Contains("a\t1", warned.Output, StringComparison.Ordinal);
-        Assert.Matches("not from one point in time.*held back", warned.Error);
-        Assert.Matches("cannot be read at one point in time.*held back", refused.Error);
+        Assert.Equal("1", (await CommandRun.OfAsync(["kv", "get", @"\x22a\x22", .. at])).Output.TrimEnd());
     }
 
     private sealed class Auditor(Func<Task> afterFirst) : StringWriter(CultureInfo.InvariantCulture)

@@ -52,7 +52,7 @@ internal sealed class Ledger
     {
         Rush();
         var regions = Cluster.Members.SelectMany(member => member.Running?.Core.Regions.Machines.All ?? []);
-        return regions.Any(region => region.Value.Deadlines.SharesKeys) ? null : "no region shares keys";
+        return regions.Any(region => region.Value.Deadlines.SharesNumbers) ? null : "no region shares keys";
     });
 
     // Returns while the payments are on their way.

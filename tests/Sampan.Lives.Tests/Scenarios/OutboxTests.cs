@@ -1,6 +1,4 @@
-using System.Text;
 using Sampan.Grpc;
-using Sampan.Health;
 using Sampan.Lives.Tests.Embedded;
 using Sampan.Lives.Tests.Loads;
 using Sampan.Lives.Tests.Machines;
@@ -117,12 +115,6 @@ public sealed class OutboxTests(Simulator simulator)
         var site = new Site(world, members: 3);
         site.Write(Put("a", "1"));
         site.Cluster.ChangeRegion(OutboxKeys.Prefix);
-        var earlier = string.Join(',', Feature.All.Except([Feature.KeyMessages]).Select(feature => feature.Name));
-        site.Cluster.Do("hold", one => EtcdKeys.PutAsync(one, FeatureTable.HoldKey, Encoding.UTF8.GetBytes(earlier)));
-        Assert.Contains("messages that commit", site.Refuse(Send("t", "k", "1")), StringComparison.Ordinal);
-
-        var release = new Protocol.Etcd.DeleteRangeRequest { Key = EtcdKeys.KeyOf(FeatureTable.HoldKey) };
-        site.Cluster.Do("release", member => member.EtcdAsync<Protocol.Etcd.DeleteRangeResponse>(release));
         site.Write(Send("t", "k", "2"));
         site.Cluster.Do("create a small topic", member => member.Core.Queue.CreateTopicAsync(
             "small", 1, [new("max.message.bytes", "2000")], isDryRun: false, default));

@@ -11,7 +11,7 @@ namespace Sampan.KeyValues.Tests;
 /// <summary>Purpose: requests that share a batch behave as if each were sent alone.</summary>
 public sealed class BatchTests
 {
-    private readonly TestRegions _regions = new() { AcceptsBatches = true };
+    private readonly TestRegions _regions = new() { JoinsRequests = true };
     private readonly ManualTime _time = new();
     private readonly KeyValueStore _store;
 

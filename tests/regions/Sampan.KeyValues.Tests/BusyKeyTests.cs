@@ -194,6 +194,7 @@ public sealed class BusyKeyTests
     public async Task Twice_the_possible_load_on_one_key_does_not_lower_the_rate()
     {
         await Three.Store.WriteAsync(Put("a", "0"), Put("z", "0"));
+        Three.Regions.JoinsRequests = true;
         Three.Regions.DelayStep = step => step.Kind == TransactionStepKind.Decide
             ? DistantRegions.PassAsync(TimeSpan.FromMilliseconds(20), Three.Time)
             : Task.CompletedTask;
@@ -211,6 +212,7 @@ public sealed class BusyKeyTests
     [Fact]
     public void Overload_without_a_busy_key_names_no_key()
     {
+        Three.Regions.JoinsRequests = true;
         Three.Regions.DelayStep = step => step.Kind == TransactionStepKind.Decide
             ? DistantRegions.PassAsync(TimeSpan.FromMilliseconds(600), Three.Time)
             : Task.CompletedTask;

@@ -21,7 +21,7 @@ public sealed class CrossRegionTests
             KeyWrite[] write = [.. Enumerable.Range(0, random.NextBetween(1, 6)).Select(_ => Draw(random))];
             var expected = await DescribeAsync(one, write);
             Assert.Equal(expected, await DescribeAsync(three.Store, write));
-            Assert.False(three.HasRows);
+            Assert.False(three.Regions.HasIntents);
             outcomes.Add(expected[0]);
         }
 
@@ -114,7 +114,7 @@ public sealed class CrossRegionTests
         key[0] = (byte)'y';
         delayed.SetResult();
 
-        Assert.False(three.HasRows);
+        Assert.False(three.Regions.HasIntents);
         Assert.Equal(keys, await three.ListAsync());
     }
 

@@ -44,7 +44,7 @@ public sealed class IntentTests
         var three = new ThreeRegions();
         three.Delay(TransactionStepKind.Resolve);
         await three.NewStore().WriteAsync(Put("a", "1"), Put("y", "1"));
-        three.Regions.AcceptsBatches = true;
+        three.Regions.JoinsRequests = true;
         string[] keys = ["x", "y", "z"];
 
         Task[] gets = [.. keys.Select(key => three.Store.GetAsync(key).AsTask())];
@@ -117,7 +117,7 @@ public sealed class IntentTests
         }
 
         await three.Store.WriteAsync(Add("a", 0), Add("shop", 0));
-        three.Regions.AcceptsBatches = true;
+        three.Regions.JoinsRequests = true;
         three.Time.Advance(TimeSpan.FromSeconds(1));
         three.Regions.Requests = 0;
 

@@ -73,20 +73,17 @@ public sealed class KeyLockTests
     }
 
     [Fact]
-    public async Task Without_keys_that_expire_a_trying_caller_gives_way_to_a_working_holder_only()
+    public async Task At_a_lock_without_expiry_a_trying_caller_gives_way_to_a_working_holder_only()
     {
-        _regions.Refuse = command => Regions.Machine.Format.RegionFormat.NeedsUpgrade(command)
-            ? new RaftException(RaftErrorCode.UnknownCommand, RequestOutcome.NotApplied, "upgrade member 3")
-            : null;
         SynchronizationContext.SetSynchronizationContext(null);
-        var holderTime = new ManualTime();
-        Assert.NotNull(await new KeyValueStore(_regions, _lease, holderTime).TryLockAsync("import", _lease));
+        var value = $"{(long)_lease.TotalMilliseconds} {Guid.Empty:N}";
+        await _store.PutAsync("import", value);
         var refused = _store.TryLockAsync("import", _lease);
-        holderTime.Advance(_lease / 3);
+        await _store.PutAsync("import", value);
         await _time.AdvanceUntilAsync(refused, TimeSpan.FromMilliseconds(100));
         Assert.Null(await refused);
 
-        // The time of the holder stands still from now on.
+        // The holder does not renew the lock again.
         var taken = _store.TryLockAsync("import", _lease);
         await _time.AdvanceUntilAsync(taken, TimeSpan.FromSeconds(1));
         await using var held = await taken;

@@ -95,11 +95,8 @@ public sealed class KeyValueStoreTests
         await _store.PutAsync("z", "2");
         Assert.Equal(["a", "z"], await ListAsync(string.Empty, string.Empty));
 
-        _regions.RefuseSteps();
-        var refused = await Assert.ThrowsAsync<CommandException>(
-            async () => await _store.WriteAsync(Put("a", "3"), Put("z", "3")));
-        Assert.StartsWith("The keys are in different regions", refused.Message, StringComparison.Ordinal);
-        Assert.Equal("a", (await _store.GetAsync("a"))?.Value.ToString());
+        await _store.WriteAsync(Put("a", "3"), Put("z", "3"));
+        Assert.Equal("3", (await _store.GetAsync("a"))?.Value.ToString());
     }
 
     [Theory]
@@ -124,26 +121,12 @@ public sealed class KeyValueStoreTests
     [Theory]
     [InlineData("account/1/a", "account/1/z")]
     [InlineData("account/1/z", "account/1/a")]
-    public async Task Before_the_upgrade_a_write_waits_for_keys_that_stay_together(string first, string second)
+    public async Task Write_succeeds_while_keys_that_stay_together_are_in_two_regions(string first, string second)
     {
-        SynchronizationContext.SetSynchronizationContext(null);
-        _regions.Rules.Add(new() { Prefix = "account/"u8.ToArray(), KeepTogether = 2 });
-        _regions.RefuseSteps();
         _regions.Move(0, 1, "account/1/m", end: null);
 
-        var failing = Assert.ThrowsAsync<RaftException>(
-            async () => await _store.WriteAsync(Add(first, 5), Add(second, 5)));
-        await _time.AdvanceUntilAsync(failing, _timeout / 10);
-        Assert.True(await failing is { Code: RaftErrorCode.TimedOut, Outcome: RequestOutcome.NotApplied });
-        await Assert.ThrowsAsync<CommandException>(
-            async () => await _store.WriteAsync(Add(first, 5), Add("account/0/a", 5), Add(second, 5)));
+        Assert.True((await _store.WriteAsync(Add(first, 1), Add(second, 1))).Succeeded);
 
-        var writing = _store.WriteAsync(Add(first, 1), Add(second, 1)).AsTask();
-        _time.Advance(TimeSpan.FromSeconds(1));
-        Assert.False(writing.IsCompleted);
-        _regions.Move(0, 1, "account/1/", "account/1/m");
-        await _time.AdvanceUntilAsync(writing, _timeout / 10);
-        Assert.True((await writing).Succeeded);
         Assert.Equal(["1", "1"], await _store.ScanAsync("account/").Select(one => $"{one.Value}").ToListAsync());
     }
 

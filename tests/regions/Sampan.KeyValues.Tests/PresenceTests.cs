@@ -65,13 +65,13 @@ public sealed class PresenceTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task During_an_upgrade_only_writes_with_the_condition_are_refused(bool usesBatches)
+    public async Task A_hold_of_version_0_4_refuses_only_writes_with_the_condition(bool joinsRequests)
     {
         var three = new ThreeRegions();
         await three.NewStore().WriteAsync(Put("a", "5"), Put("z", "5"));
-        three.Regions.AcceptsBatches = usesBatches;
+        three.Regions.JoinsRequests = joinsRequests;
         three.Regions.Refuse = command => RegionFormat.SplitCommand(command).Kind == RegionCommandKind.PresenceSteps
-            ? new RaftException(RaftErrorCode.UnknownCommand, RequestOutcome.NotApplied, "upgrade member 3")
+            ? new RaftException(RaftErrorCode.UnknownCommand, RequestOutcome.NotApplied, "new formats are held back")
             : null;
 
         var first = three.Store.WriteAsync(Add("a", -1), Add("z", 1).IfPresent()).AsTask();

@@ -237,7 +237,7 @@ public sealed class RangeTests
     [Fact]
     public async Task Check_sees_the_earlier_steps_of_its_batch()
     {
-        Three.Regions.AcceptsBatches = true;
+        Three.Regions.JoinsRequests = true;
 
         Task[] all = [.. Enumerable.Range(0, 4).Select(number => Three.Store.TransactAsync(async transaction =>
         {
@@ -268,7 +268,7 @@ public sealed class RangeTests
     }
 
     [Fact]
-    public async Task Denied_write_is_not_mistaken_for_an_earlier_release()
+    public async Task Denied_write_of_a_transaction_with_a_scan_is_reported_as_denied()
     {
         Three.Regions.Refuse = command => RegionFormat.OperationsOf(command)?.Exists(one => one.IsChange) == true
             ? new RaftException(RaftErrorCode.AccessDenied, RequestOutcome.NotApplied, "denied")
@@ -368,7 +368,7 @@ public sealed class RangeTests
         var deciding = Three.Delay(TransactionStepKind.Decide);
         var committing = Three.NewStore(Three.Time).TransactAsync(
             async transaction => transaction.Put("a", $"{await transaction.CountAsync(from, to)}"));
-        Assert.True(Three.HasRows);
+        Assert.True(Three.Regions.HasIntents);
         return (deciding, committing);
     }
 }

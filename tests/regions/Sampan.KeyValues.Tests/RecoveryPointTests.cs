@@ -116,7 +116,7 @@ public sealed class RecoveryPointTests
     }
 
     [Fact]
-    public async Task A_write_of_an_earlier_release_ends_the_point()
+    public async Task A_write_without_old_values_ends_the_point()
     {
         await FreezeAsync();
         await new KeyValueStore(new TestRegions(_disk), _timeout, _time).PutAsync("a", "1");

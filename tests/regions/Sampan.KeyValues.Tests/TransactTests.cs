@@ -21,7 +21,9 @@ public sealed class TransactTests
             Assert.Equal(
                 [null, "7", "order!"],
                 (await transaction.GetAsync(["a", "k", "z"])).Select(one => one?.Value.ToString()));
-            Assert.Equal("a=order k=5", await three.ListAsync());
+            Assert.Equal(
+                ["order", "5", null],
+                (await three.NewStore().GetAsync(["a", "k", "z"])).Select(one => one?.Value.ToString()));
             Assert.Throws<ArgumentException>(() => transaction.Write(Add("k", -9).ReturnPrevious()));
             return transaction;
         });
@@ -83,7 +85,7 @@ public sealed class TransactTests
     }
 
     [Fact]
-    public async Task Nested_transaction_protects_its_reads_and_the_store_returns_only_committed_values()
+    public async Task Nested_transaction_protects_its_reads_and_the_store_shows_the_outer_writes()
     {
         var three = new ThreeRegions();
 
@@ -92,7 +94,7 @@ public sealed class TransactTests
             var read = await three.Store.TransactAsync(inner => inner.GetAsync("a").AsTask());
             await three.NewStore().WriteAsync(Put("a", "1").IfAbsent());
             transaction.Put("z", $"{read?.Value}");
-            Assert.Null(await three.Store.GetAsync("z"));
+            Assert.Equal($"{read?.Value}", (await three.Store.GetAsync("z"))?.Value.ToString());
         });
         three.Time.Advance(TimeSpan.FromSeconds(1));
         await running;

@@ -87,17 +87,7 @@ public sealed class LearnerTests
         state.Stores[2].IsLearner = false;
         Assert.Empty(QueueRegions.FindReady(state));
         Assert.Single(new ListReadyQueueRegions(Learners: [2]).Read(state));
-        Assert.Empty(new ListReadyQueueRegions().Read(state));
-        cluster.Region(new()
-        {
-            Region = RegionNumber.OfQueue(1),
-            Term = 1,
-            Version = 1,
-            Leader = 1,
-            Voters = [1],
-            Learners = [2],
-        });
-        Assert.Single(new ListReadyQueueRegions().Read(state));
+        Assert.Empty(new ListReadyQueueRegions(Learners: []).Read(state));
     }
 
     private static string[] Split(string letters) => [.. letters.Select(letter => $"{letter}")];

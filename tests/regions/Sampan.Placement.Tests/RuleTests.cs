@@ -20,7 +20,7 @@ public sealed class RuleTests
     {
         var placement = new TestPlacement();
         placement.Apply(new SetRule(TestPlacement.Rule("account/", keepTogether: 2)));
-        var query = new Queries.AreKeptTogether
+        var query = new Earlier.AreKeptTogether
         {
             First = Encoding.UTF8.GetBytes(first),
             Last = Encoding.UTF8.GetBytes(last),

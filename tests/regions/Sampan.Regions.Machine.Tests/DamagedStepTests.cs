@@ -20,7 +20,7 @@ public sealed class DamagedStepTests
             var region = new TestRegion(1, hasAllKeys: true);
             for (var number = 1UL; number <= 30; number++)
             {
-                _ = prng.Chance(1, 20) ? region.Apply(RegionFormat.ShareKeys()) : null;
+                _ = prng.Chance(1, 20) ? region.Apply(TestRegion.ShareKeys) : null;
                 _ = prng.Chance(1, 40) ? region.Apply(RegionFormat.ShareNumbers()) : null;
                 var drawn = Draw(prng);
                 var step = drawn.Encode().ToArray();

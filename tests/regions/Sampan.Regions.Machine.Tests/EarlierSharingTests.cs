@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
 using Sampan.Base;
 using Sampan.Regions.Machine.Format;
+using Sampan.Regions.Machine.State;
 using Sampan.Regions.Machine.Tests.Fixture;
 using Sampan.Regions.Machine.Transactions;
 using Sampan.Regions.Machine.Writes;
@@ -8,14 +9,14 @@ using Sampan.Sessions;
 
 namespace Sampan.Regions.Machine.Tests;
 
-/// <summary>Purpose: until a region shares numbers, it applies each step as a replica of release 0.3 does.</summary>
+/// <summary>Purpose: until a region shares numbers, it applies each step as a replica of version 0.4 does.</summary>
 public sealed class EarlierSharingTests
 {
     private const int Steps = 20_000;
 
     private static readonly long[] _numbers = [long.MinValue, -9, -3, -2, -1, 0, 0, 1, 1, 2, 3, 9, long.MaxValue];
 
-    /// <summary>Release 0.3 has computed these hashes.</summary>
+    /// <summary>Release 0.3 has computed these hashes, and version 0.4 has the same ones.</summary>
     [Theory]
     [InlineData(false, "69ce72e37b5a2fc0")]
     [InlineData(true, "df3ddac95e9fbf58")]
@@ -23,7 +24,7 @@ public sealed class EarlierSharingTests
     {
         var prng = new Prng(96);
         var region = new TestRegion(1, hasAllKeys: true);
-        _ = sharesKeys ? region.Apply(RegionFormat.ShareKeys()) : null;
+        _ = sharesKeys ? region.Apply(TestRegion.ShareKeys) : null;
         var prepared = new List<(TransactionStep Step, bool MayCommit)>();
         using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
         for (var number = 1UL; number <= Steps; number++)
@@ -42,11 +43,21 @@ public sealed class EarlierSharingTests
             if (number % 50 == 0)
             {
                 using var snapshot = MemorySnapshot.Of(region.Machine);
-                hash.AppendData(snapshot.Bytes);
+                hash.AppendData(WithLowestFormat(snapshot.Bytes));
             }
         }
 
         Assert.Equal(expected, Convert.ToHexStringLower(hash.GetHashAndReset())[..16]);
+    }
+
+    // Those versions wrote the state in format 4, 5 or 6. Only its first and its last byte differ from format 7.
+    private static byte[] WithLowestFormat(byte[] snapshot)
+    {
+        var stored = new ByteReader(snapshot).Bytes().ToArray();
+        var state = RegionState.Decode(stored);
+        var presence = state.HasPresenceSteps ? (byte)1 : (byte)0;
+        byte[] lowest = state.SharesKeys ? [6, .. stored[1..^1], presence] : [(byte)(4 + presence), .. stored[1..^1]];
+        return [.. BitConverter.GetBytes(lowest.Length), .. lowest, .. snapshot[(sizeof(int) + stored.Length)..]];
     }
 
     private static TransactionStep Resolve(Prng prng, List<(TransactionStep, bool)> prepared, ulong revision)

@@ -1,7 +1,8 @@
+using Sampan.Base;
 using Sampan.Regions.Machine.Backups;
 using Sampan.Regions.Machine.Format;
+using Sampan.Regions.Machine.State;
 using Sampan.Regions.Machine.Tests.Fixture;
-using Sampan.TestSupport;
 
 namespace Sampan.Regions.Machine.Tests;
 
@@ -10,7 +11,7 @@ public sealed class StoredFormatTests
     [Fact]
     public void A_snapshot_of_format_3_continues_with_stored_commands()
     {
-        var lines = Read("region-3");
+        var lines = TestRegion.ReadStored("region-3");
         var region = new TestRegion(1) { TimeTicks = 2_000 };
         using var snapshot = new MemorySnapshot(lines[0], index: 1);
         region.Machine.Install(snapshot);
@@ -28,7 +29,7 @@ public sealed class StoredFormatTests
     [Fact]
     public void A_snapshot_of_format_4_continues_with_stored_commands()
     {
-        var lines = Read("region-4");
+        var lines = TestRegion.ReadStored("region-4");
         var region = new TestRegion(1) { TimeTicks = 2_000 };
         using var snapshot = new MemorySnapshot(lines[0], index: 1);
         region.Machine.Install(snapshot);
@@ -50,26 +51,26 @@ public sealed class StoredFormatTests
     [Theory]
     [InlineData("region-4", false)]
     [InlineData("region-5", true)]
-    public void A_stored_command_of_kind_14_leaves_format_5(string name, bool hadPresenceSteps)
+    public void A_stored_command_of_kind_14_is_recorded(string name, bool hadPresenceSteps)
     {
         var region = new TestRegion(1) { TimeTicks = 2_000 };
-        using var snapshot = new MemorySnapshot(Read(name)[0], index: 1);
+        using var snapshot = new MemorySnapshot(TestRegion.ReadStored(name)[0], index: 1);
         region.Machine.Install(snapshot);
-        Assert.Equal(hadPresenceSteps, region.Machine.Deadlines.HasPresenceSteps);
+        Assert.Equal(hadPresenceSteps, region.StoredState.HasPresenceSteps);
 
-        var results = region.ApplyMove(Read("region-5")[1]).Found;
+        var results = region.ApplyMove(TestRegion.ReadStored("region-5")[1]).Found;
 
         Assert.Equal(
             "ConditionFailed ConditionFailed ConditionFailed Done Done Done Done",
             string.Join(' ', results.Select(found => TestRegion.Decode(found.Value.ToArray()).Status)));
         Assert.Equal("116", region.Get("c"));
-        Assert.True(new RegionMachine(region.Id, region.Storage, hasAllKeys: false).Deadlines.HasPresenceSteps);
+        Assert.True(region.StoredState.HasPresenceSteps);
     }
 
     [Fact]
     public void A_snapshot_of_format_6_continues_with_its_shared_key()
     {
-        var lines = Read("region-6");
+        var lines = TestRegion.ReadStored("region-6");
         var region = new TestRegion(1) { TimeTicks = 2_000 };
         using var snapshot = new MemorySnapshot(lines[0], index: 1);
         region.Machine.Install(snapshot);
@@ -80,17 +81,17 @@ public sealed class StoredFormatTests
             lines[1..].Select(command => string.Join(
                 ' ', region.ApplyMove(command).Found.Select(one => TestRegion.Decode(one.Value.ToArray()).Status))));
         Assert.Equal("45", region.Get("a"));
-        Assert.Equal((true, 0UL), (region.Machine.Deadlines.SharesKeys, region.Machine.Deadlines.OldestRow));
+        Assert.Equal((true, 0UL), (region.StoredState.SharesKeys, region.Machine.Deadlines.OldestRow));
     }
 
     [Fact]
     public void A_snapshot_of_format_7_continues_with_its_range_intents()
     {
-        var lines = Read("region-7-ranges");
+        var lines = TestRegion.ReadStored("region-7-ranges");
         var region = new TestRegion(1) { TimeTicks = 2_000 };
         using var snapshot = new MemorySnapshot(lines[0], index: 1);
         region.Machine.Install(snapshot);
-        Assert.True(region.Machine.Deadlines.HasRanges);
+        Assert.True(region.StoredState.HasRanges);
 
         var results = lines[1..].Select(line => TestRegion.Decode(region.ApplyMove(line).Found[0].Value.ToArray()))
             .ToArray();
@@ -104,7 +105,7 @@ public sealed class StoredFormatTests
     [Fact]
     public void A_snapshot_of_format_7_continues_with_its_refusal_and_its_messages()
     {
-        var lines = Read("region-7-messages");
+        var lines = TestRegion.ReadStored("region-7-messages");
         var region = new TestRegion(1) { TimeTicks = 2_000 };
         using var snapshot = new MemorySnapshot(lines[0], index: 1);
         region.Machine.Install(snapshot);
@@ -120,22 +121,41 @@ public sealed class StoredFormatTests
             let headers = string.Concat(row.Message.Headers.Select(header => $"{header.Key}={header.Value}"))
             select $"{row.Position} {row.Message.Topic} {TestRegion.Text(row.Message.Key ?? default)} "
                 + $"{TestRegion.Text(row.Message.Value ?? default)} {headers} {row.Partition}");
-        Assert.True(region.Machine.Deadlines is { SharesNumbers: true, HasMessages: true });
+        Assert.True(region.StoredState is { SharesNumbers: true, HasMessages: true });
     }
 
-    /// <summary>A replica of an earlier release gives this result too.</summary>
+    /// <summary>A replica of version 0.4 begins in this way, and would otherwise give steps other results.</summary>
+    [Fact]
+    public void A_new_region_shares_keys_and_numbers_only_after_their_commands()
+    {
+        var region = new TestRegion(1, hasAllKeys: true);
+        Assert.True(region.StoredState is { SharesKeys: false, SharesNumbers: false });
+
+        Assert.Equal(RegionStatus.Done, region.ApplyMove(TestRegion.ShareKeys).Status);
+        Assert.True(region.StoredState is { SharesKeys: true, SharesNumbers: false });
+
+        var other = new TestRegion(1, hasAllKeys: true);
+        Assert.Equal(TestRegion.ReadStored("region-7-messages")[^1], RegionFormat.ShareNumbers());
+        other.Apply(RegionFormat.ShareNumbers());
+        Assert.True(other.StoredState is { SharesKeys: true, SharesNumbers: true });
+    }
+
+    /// <summary>Version 0.4 must read it after a rollback, and in a snapshot.</summary>
+    [Fact]
+    public void A_state_is_written_as_version_0_4_writes_format_7()
+    {
+        var stored = new ByteReader(TestRegion.ReadStored("region-7-messages")[0]).Bytes().ToArray();
+
+        Assert.Equal(stored, RegionState.Decode(stored).Encode());
+    }
+
+    /// <summary>A replica of version 0.4 gives this result too.</summary>
     [Fact]
     public void Kind_12_cannot_carry_the_conditions_of_kind_14()
     {
-        var command = Read("region-5")[1];
+        var command = TestRegion.ReadStored("region-5")[1];
         command[^(RegionFormat.SplitCommand(command).Body.Length + 1)] = 12;
 
         Assert.Equal(RegionStatus.Invalid, new TestRegion(1, hasAllKeys: true).ApplyMove(command).Status);
     }
-
-    private static byte[][] Read(string name) =>
-    [
-        .. File.ReadAllLines(Path.Combine(RepositoryRoot.Path, "tests/compatibility", name, "region.txt"))
-            .Where(line => !line.StartsWith('#')).Select(Convert.FromHexString),
-    ];
 }

@@ -13,7 +13,6 @@ public sealed class TimerTests
         await using var cluster = await TestCluster.StartAsync(3, groups => groups.AddKeyValues());
         var (store, region) = (cluster.Store(1), RegionNumber.ToGroup(RegionNumber.First));
         await store.KeyValues().PutAsync("a", "1", TimeSpan.FromMilliseconds(1));
-        Assert.True(await cluster.Group<PlacementState>(1).ReadAsync(state => state.AreRegionsUpgraded));
 
         var database = Assert.IsType<RegionStore>(store.Host.Find(region)?.Shared).Database;
         using var limit = new CancellationTokenSource(TimeSpan.FromMinutes(3), store.Host.Time);

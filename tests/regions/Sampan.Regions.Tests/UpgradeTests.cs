@@ -1,84 +1,69 @@
+using System.Text;
+using Sampan.GroupAccess;
+using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Placement;
+using Sampan.Sessions;
 using Sampan.TestSupport;
 
 namespace Sampan.Regions.Tests;
 
-/// <summary>Purpose: no store of an earlier release gets a region command that it does not know.</summary>
+/// <summary>Purpose: stores and clients of version 0.4 get the answers and the state that they rely on.</summary>
 [Trait("Level", "Slow")]
 public sealed class UpgradeTests
 {
+    /// <summary>A store of version 0.4 asks each replica, and takes a failed read for an even older store.</summary>
     [Fact]
-    public async Task A_time_to_live_is_refused_until_the_last_store_is_upgraded()
-    {
-        Action<SampanGroups> release = AddEarlierRelease;
-        await using var cluster = await TestCluster.StartAsync(3, groups => release(groups));
-        release = groups => groups.AddKeyValues();
-        await UpgradeAsync(1);
-        await UpgradeAsync(2);
-        var store = cluster.Store(1).KeyValues();
-
-        await Task.WhenAll(Enumerable.Range(0, 50).Select(_ => store.AddAsync("sum", 1).AsTask()));
-        var refusal = await Assert.ThrowsAsync<RaftException>(
-            () => store.PutAsync("sum", "0", TimeSpan.FromDays(1)).AsTask());
-        Assert.EndsWith("runs an earlier release: upgrade it", refusal.Message, StringComparison.Ordinal);
-        Assert.Equal("50", (await store.GetAsync("sum"))?.Value.ToString());
-
-        await UpgradeAsync(3);
-        await store.PutAsync("sum", "0", TimeSpan.FromDays(1));
-        Assert.NotNull((await store.GetAsync("sum"))?.ExpiresAt);
-
-        async Task UpgradeAsync(ulong id)
-        {
-            await cluster.StopAsync(id);
-            await cluster.StartAsync(id);
-        }
-    }
-
-    [Fact]
-    public async Task The_first_transaction_does_not_need_a_store_that_is_down()
+    public async Task Each_store_answers_that_the_regions_are_upgraded()
     {
         await using var cluster = await TestCluster.StartAsync(3, groups => groups.AddKeyValues());
-        var store = cluster.Store(1).KeyValues();
-        await store.PutAsync("ann", "30", TimeSpan.FromDays(1));
-        await Poll.UntilAsync(
-            () => cluster.Store(1).Host.Features.AnswerForAnother(new(Sampan.Health.StoreQuestions.Encode(3)))
-                .AsSpan().IndexOf("transactions,if-present"u8) >= 0);
+        await cluster.Store(1).KeyValues().PutAsync("a", "1");
+        var query = RequestFormat.EncodeQuery("read-upgrade"u8, "{}"u8);
 
-        await cluster.StopAsync(3);
-
-        Assert.True((await store.WriteAsync(KeyWrite.Add("ann", -30).IfPresent().IfAtLeast(30))).Succeeded);
-    }
-
-    [Fact]
-    public async Task IfPresent_is_refused_during_a_hold_unless_it_is_in_use()
-    {
-        string? hold = null;
-        await using var cluster = await TestCluster.StartAsync(
-            1, groups => groups.AddKeyValues().ReadHoldAsync = _ => Task.FromResult(hold));
-        var credit = KeyWrite.Add("ann", 1).IfPresent();
-        await WriteAsync(KeyWrite.Add("ann", 1).IfAtLeast(0), isHeld: true);
-
-        var refusal = await Assert.ThrowsAsync<RaftException>(() => WriteAsync(credit, isHeld: true));
-        Assert.Contains("IfPresent cannot be used", refusal.Message, StringComparison.Ordinal);
-
-        await WriteAsync(credit, isHeld: false);
-        await cluster.StopAsync(1);
-        await cluster.StartAsync(1);
-        Assert.Equal(2, await cluster.Store(1).KeyValues().AddAsync("ann", 0));
-        await WriteAsync(credit, isHeld: true);
-
-        async Task WriteAsync(KeyWrite write, bool isHeld)
+        foreach (var store in cluster.Stores)
         {
-            var store = cluster.Store(1);
-            hold = isHeld ? "key-expiry,transactions" : null;
-            Assert.True((await store.KeyValues().WriteAsync(write)).Succeeded);
+            await Poll.UntilAsync(async () =>
+            {
+                var (_, read) = await cluster.Store(1).Host.Groups
+                    .ReadReplicaAsync(new StoreId(store), RegionNumber.Placement, query, CancellationToken.None);
+                return read.Answer.Span.EndsWith("true"u8);
+            });
         }
     }
 
-    private static void AddEarlierRelease(SampanGroups groups)
+    [Fact]
+    public async Task The_requests_of_version_0_4_to_the_placement_group_succeed()
     {
-        groups.AddGroup(RegionNumber.Placement.Value, PlacementCommands.CreateFirstSet());
-        groups.Add(new RegionRange(new RegionStore(new KeyValueOptions())));
+        await using var cluster = await TestCluster.StartAsync(1, groups => groups.AddKeyValues());
+        var store = cluster.Store(1);
+        await store.KeyValues().PutAsync("a", "1");
+        var channel = new LocalChannel(RegionNumber.Placement, store.Host);
+        var opened = await channel.ProposeAsync(RequestFormat.EncodeOpen(), term: null, CancellationToken.None);
+
+        var upgrade = RequestFormat.EncodeCommand("upgrade-regions"u8, "{}"u8);
+        RequestFormat.Place(upgrade, new SessionPosition(RequestFormat.ReadOpened(opened.Span), 1, 1));
+        var upgraded = await channel.ProposeAsync(upgrade, term: null, CancellationToken.None);
+        var query = RequestFormat.EncodeQuery("are-kept-together"u8, """{"First":"YQ==","Last":"YQ=="}"""u8);
+        var kept = await channel.ReadAsync(query, ReadConsistency.Local, CancellationToken.None);
+
+        Assert.EndsWith("true", Encoding.UTF8.GetString(upgraded.Span), StringComparison.Ordinal);
+        Assert.EndsWith("true", Encoding.UTF8.GetString(kept.Answer.Span), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task The_first_expiry_and_the_first_step_need_no_store_that_is_down_and_make_numbers_shared()
+    {
+        await using var cluster = await TestCluster.StartAsync(3, groups => groups.AddKeyValues());
+        var (store, region) = (cluster.Store(1).KeyValues(), RegionNumber.ToGroup(RegionNumber.First));
+        await cluster.StopAsync(3);
+
+        await store.PutAsync("ann", "30", TimeSpan.FromDays(1));
+        Assert.False(SharesNumbers(1) || SharesNumbers(2));
+        Assert.True((await store.WriteAsync(KeyWrite.Add("ann", -30).IfPresent().IfAtLeast(30))).Succeeded);
+
+        await Poll.UntilAsync(() => SharesNumbers(1) && SharesNumbers(2));
+
+        bool SharesNumbers(ulong id) => Assert.IsType<RegionStore>(cluster.Store(id).Host.Find(region)?.Shared)
+            .Machines.Find(region)?.Deadlines.SharesNumbers == true;
     }
 }

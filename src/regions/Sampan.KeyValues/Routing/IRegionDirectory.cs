@@ -22,19 +22,10 @@ internal interface IRegionDirectory
         bool wantsAll, ReadConsistency consistency, CancellationToken cancellation);
 
     /// <summary>
-    /// Asks whether a rule keeps two keys in one region. Throws a <see cref="RaftException"/> if no store answers.
-    /// </summary>
-    Task<bool> AreKeptTogetherAsync(
-        ReadOnlyMemory<byte> first, ReadOnlyMemory<byte> last, CancellationToken cancellation);
-
-    /// <summary>
     /// Asks for the highest revision before imports raised all revisions; null if there was none since the last loss.
     /// Throws a <see cref="RaftException"/> if no store answers.
     /// </summary>
     Task<ulong?> ReadSequenceFloorAsync(CancellationToken cancellation) => Task.FromResult<ulong?>(null);
-
-    /// <summary>Asks whether all stores accept batches. Returns false if no store answers.</summary>
-    Task<bool> IsUpgradedAsync();
 
     /// <summary>Runs work after the work that is waiting now, and never within this call.</summary>
     void Post(ICompletion work);

@@ -16,9 +16,11 @@ internal sealed class RegionClient
     private readonly IGroupChannel _channel;
     private readonly RequestRetries _retries;
     private readonly CommandSender _sender;
-    private readonly (ClientBatching Shared, RegionBatches Writes, RegionBatches Gets, RegionBatches Steps)? _batches;
 
-    // These steps can wait for an upgrade, which must not delay the other steps.
+    // Null if this client sends each request alone. A batch is one command, so each kind of steps has its own.
+    private readonly RegionBatches? _writes;
+    private readonly RegionBatches? _gets;
+    private readonly RegionBatches? _steps;
     private readonly RegionBatches? _presenceSteps;
     private readonly RegionBatches? _rangeSteps;
     private readonly RegionBatches? _messageSteps;
@@ -31,16 +33,14 @@ internal sealed class RegionClient
         _sender = new CommandSender(channel, _retries, RegionLimits.OpenMax);
     }
 
-    /// <summary>A client that joins the requests of its callers, as soon as the stores accept that.</summary>
+    /// <summary>A client that joins the requests of its callers.</summary>
     public RegionClient(
         IRegionDirectory directory, GroupId region, ClientBatching shared, TimeSpan requestTimeout, TimeProvider time)
         : this(directory.Open(region), requestTimeout, time)
     {
-        _batches = (
-            shared,
-            new(this, directory, shared.Writes, isWrite: true),
-            new(this, directory, shared.Gets, isWrite: false),
-            new(this, directory, shared.Steps, isWrite: true) { Kind = RegionCommandKind.Steps });
+        _writes = new(this, directory, shared.Writes, isWrite: true);
+        _gets = new(this, directory, shared.Gets, isWrite: false);
+        _steps = new(this, directory, shared.Steps, isWrite: true) { Kind = RegionCommandKind.Steps };
         _presenceSteps = new(this, directory, shared.Steps, isWrite: true) { Kind = RegionCommandKind.PresenceSteps };
         _rangeSteps = new(this, directory, shared.Steps, isWrite: true) { Kind = RegionCommandKind.RangeSteps };
         _messageSteps = new(this, directory, shared.Steps, isWrite: true) { Kind = RegionCommandKind.MessageSteps };
@@ -51,10 +51,9 @@ internal sealed class RegionClient
     public async ValueTask<RegionResult> WriteAsync(WriteOperation[] writes, CancellationToken cancellation)
     {
         cancellation.ThrowIfCancellationRequested();
-        var joined = writes.Length == 1
+        var joined = _writes is not null && writes.Length == 1
             && writes[0].Operand.Length + writes[0].Value.Length <= RegionBatches.ItemBytesMax
-            && _batches is var (shared, batches, _, _) && shared.IsAccepted()
-                ? await batches.SendAsync(writes[0], cancellation).ConfigureAwait(false)
+                ? await _writes.SendAsync(writes[0], cancellation).ConfigureAwait(false)
                 : null;
         return joined ?? await WriteAsync(RegionFormat.Write(writes), cancellation).ConfigureAwait(false);
     }
@@ -67,13 +66,13 @@ internal sealed class RegionClient
         cancellation.ThrowIfCancellationRequested();
         var batches = kind switch
         {
-            RegionCommandKind.Steps => _batches?.Steps,
+            RegionCommandKind.Steps => _steps,
             RegionCommandKind.PresenceSteps => _presenceSteps,
             RegionCommandKind.RangeSteps => _rangeSteps,
             RegionCommandKind.MessageSteps => _messageSteps,
             _ => null,
         };
-        if (step.Length <= RegionBatches.ItemBytesMax && batches is not null && _batches?.Shared.IsAccepted() == true
+        if (step.Length <= RegionBatches.ItemBytesMax && batches is not null
             && await batches.SendAsync(WriteOperation.Put(default, step), cancellation).ConfigureAwait(false)
                 is { } joined)
         {
@@ -86,8 +85,7 @@ internal sealed class RegionClient
     }
 
     /// <inheritdoc cref="RegionBatches.TryDefer"/>
-    public bool TryDefer(TransactionStep step) =>
-        _batches is var (shared, _, _, batches) && shared.IsAccepted() && batches.TryDefer(step.Encode());
+    public bool TryDefer(TransactionStep step) => _steps is not null && _steps.TryDefer(step.Encode());
 
     /// <summary>Reads a key.</summary>
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
@@ -95,10 +93,9 @@ internal sealed class RegionClient
         ReadOnlyMemory<byte> key, ReadConsistency consistency, CancellationToken cancellation)
     {
         cancellation.ThrowIfCancellationRequested();
-        var joined = consistency != ReadConsistency.Local
-            && _batches is var (shared, _, batches, _) && shared.IsAccepted()
-                ? await batches.SendAsync(WriteOperation.Put(key, default), cancellation).ConfigureAwait(false)
-                : null;
+        var joined = _gets is not null && consistency != ReadConsistency.Local
+            ? await _gets.SendAsync(WriteOperation.Put(key, default), cancellation).ConfigureAwait(false)
+            : null;
         return joined ?? await ReadAsync(RegionFormat.Get(key.Span), consistency, cancellation).ConfigureAwait(false);
     }
 

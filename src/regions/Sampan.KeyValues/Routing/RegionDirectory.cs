@@ -3,6 +3,7 @@ using Sampan.Base;
 using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Placement;
+using Sampan.Placement.Commands;
 using Sampan.Placement.Queries;
 using Sampan.Placement.Rules;
 using Sampan.Regions.Machine.Routing;
@@ -77,24 +78,8 @@ internal sealed class RegionDirectory : IRegionDirectory
     }
 
     /// <inheritdoc/>
-    public Task<bool> AreKeptTogetherAsync(
-        ReadOnlyMemory<byte> first, ReadOnlyMemory<byte> last, CancellationToken cancellation)
-    {
-        var query = new AreKeptTogether { First = first.ToArray(), Last = last.ToArray() };
-        return ReadOrDefaultAsync(query, ReadConsistency.Local, cancellation);
-    }
-
-    /// <inheritdoc/>
     public Task<ulong?> ReadSequenceFloorAsync(CancellationToken cancellation) =>
-        ReadOrDefaultAsync(new ReadSequenceFloor(), ReadConsistency.Linearizable, cancellation);
-
-    /// <inheritdoc/>
-    public async Task<bool> IsUpgradedAsync()
-    {
-        var read = _placement.ReadAsync(new ReadUpgrade(), ReadConsistency.Local, CancellationToken.None).AsTask();
-        await ((Task)read).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        return read.IsCompletedSuccessfully && await read.ConfigureAwait(false);
-    }
+        _placement.ReadAsync(new ReadSequenceFloor(), ReadConsistency.Linearizable, cancellation).AsTask();
 
     // The continuations of tasks use the local queue of their thread, which runs the latest one first.
 #pragma warning disable RS0030
@@ -104,26 +89,6 @@ internal sealed class RegionDirectory : IRegionDirectory
 #pragma warning restore RS0030
 
     /// <inheritdoc/>
-    public Task SetRuleAsync(PlacementRule rule, CancellationToken cancellation) => ChangeRuleAsync(rule, cancellation);
-
-    /// <summary>Sets a rule, and says whether it could inherit.</summary>
-    public Task<RuleChange> ChangeRuleAsync(PlacementRule rule, CancellationToken cancellation) => RuleChange.MakeAsync(
-        rule,
-        command => _placement.ProposeAsync(command, term: null, cancellation),
-        () => _placement.ReadAsync(new ListRules(), ReadConsistency.Linearizable, cancellation));
-
-    private async Task<TResult?> ReadOrDefaultAsync<TResult>(
-        IQuery<PlacementState, TResult> query, ReadConsistency consistency, CancellationToken cancellation)
-    {
-        try
-        {
-            return await _placement.ReadAsync(query, consistency, cancellation).ConfigureAwait(false);
-        }
-        catch (RaftException exception)
-            when (exception.Code is RaftErrorCode.InvalidRequest or RaftErrorCode.AccessDenied)
-        {
-            // A store of an earlier release does not know the query.
-            return default;
-        }
-    }
+    public Task SetRuleAsync(PlacementRule rule, CancellationToken cancellation) =>
+        _placement.ProposeAsync(SetRule.CommandOf(rule), term: null, cancellation).AsTask();
 }

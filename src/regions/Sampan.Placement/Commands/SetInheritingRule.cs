@@ -6,9 +6,6 @@ namespace Sampan.Placement.Commands;
 /// <param name="Rule">The rule.</param>
 internal sealed record SetInheritingRule(PlacementRule Rule) : ICommand<PlacementState, bool>
 {
-    /// <summary>The stored name of the command.</summary>
-    public const string Name = "set-inheriting-rule";
-
     /// <inheritdoc/>
     public bool Apply(PlacementState state, CommandContext context) => new SetRule(Rule).Store(state);
 }

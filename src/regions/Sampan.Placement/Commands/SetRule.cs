@@ -8,9 +8,15 @@ namespace Sampan.Placement.Commands;
 /// <param name="Rule">The rule.</param>
 internal sealed record SetRule(PlacementRule Rule) : ICommand<PlacementState, bool>
 {
-    /// <summary>Sets the rule. The result is whether the prefix had none.</summary>
+    /// <summary>Returns the command that sets a rule: this one, unless the rule inherits values.</summary>
+    public static ICommand<PlacementState, bool> CommandOf(PlacementRule rule) =>
+        rule.Inherited != RuleValues.None && rule.Prefix.Length > 0
+            ? new SetInheritingRule(rule)
+            : new SetRule(rule.WithoutInheritance());
+
+    /// <summary>Sets the rule without inheritance. The result is whether the prefix had none.</summary>
     public bool Apply(PlacementState state, CommandContext context) =>
-        new SetRule(Rule.WithoutInheritance()).Store(state); // Earlier releases apply this command too.
+        new SetRule(Rule.WithoutInheritance()).Store(state);
 
     /// <summary>The same, but the rule may inherit.</summary>
     internal bool Store(PlacementState state)

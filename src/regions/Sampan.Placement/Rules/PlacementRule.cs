@@ -112,7 +112,7 @@ internal sealed class PlacementRule
         PlacementRule SourceOf(RuleValues value) => Inherited.HasFlag(value) ? outer : this;
     }
 
-    /// <summary>Returns a rule that states all these values, as the rules of earlier releases do.</summary>
+    /// <summary>Returns a rule that states all these values, and inherits none.</summary>
     internal PlacementRule WithoutInheritance() => new()
     {
         Prefix = Prefix,

@@ -63,15 +63,6 @@ internal sealed class RuleTable
     /// <summary>The rule of queue regions, which is that of the empty prefix.</summary>
     internal static PlacementRule OfQueue(IReadOnlyCollection<PlacementRule> rules) => FindLongest(rules, []);
 
-    /// <summary>Whether no split separates two keys, except while they move.</summary>
-    internal static bool KeepsTogether(
-        IReadOnlyCollection<PlacementRule> rules, ReadOnlySpan<byte> one, ReadOnlySpan<byte> other)
-    {
-        var rule = FindLongest(rules, one);
-        return rule == FindLongest(rules, other)
-            && KeyGroups.StartOf(one, rule.KeepTogether).SequenceEqual(KeyGroups.StartOf(other, rule.KeepTogether));
-    }
-
     /// <summary>The rule of a key, without a table.</summary>
     internal static PlacementRule FindLongest(IReadOnlyCollection<PlacementRule> rules, ReadOnlySpan<byte> key)
     {

@@ -43,7 +43,7 @@ internal static class MemberScheduler
 
     /// <summary>
     /// Lists the voters on learners of the cluster that no store can replace, because all voting stores have one.
-    /// Earlier releases placed them. A goal cannot demote them, because it must not leave too few voters for the rule.
+    /// A stored region can have them. A goal cannot demote them, because it must leave enough voters for the rule.
     /// </summary>
     internal static IEnumerable<(ulong Region, ulong Store)> FindVotingLearners(ClusterOverview overview) =>
         from learner in overview.Stores

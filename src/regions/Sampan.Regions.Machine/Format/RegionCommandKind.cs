@@ -47,7 +47,7 @@ internal enum RegionCommandKind : byte
     /// <summary><see cref="Steps"/> whose operations can require that their keys exist.</summary>
     PresenceSteps = 14,
 
-    /// <summary>Sets <see cref="State.RegionState.SharesKeys"/>.</summary>
+    /// <summary>Sets <see cref="State.RegionState.SharesKeys"/>. Only version 0.4 proposes it.</summary>
     ShareKeys = 15,
 
     /// <summary>Reserves keys for a read, or ends that reservation.</summary>

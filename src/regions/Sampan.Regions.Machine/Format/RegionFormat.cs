@@ -113,9 +113,6 @@ internal static class RegionFormat
         return RequestFormat.EncodeQuery([Version, (byte)RegionQueryKind.CopyChunk], body.Written);
     }
 
-    /// <summary>Encodes the command from which additions can share a key.</summary>
-    public static byte[] ShareKeys() => Command(RegionCommandKind.ShareKeys, new ByteWriter());
-
     /// <summary>Encodes the command from which all numeric operations can share a key.</summary>
     public static byte[] ShareNumbers() => Command(RegionCommandKind.ShareNumbers, new ByteWriter());
 
@@ -168,10 +165,6 @@ internal static class RegionFormat
             && KindOf(RequestFormat.NamedPartOf(command)) is >= (byte)RegionCommandKind.Write
                 and <= (byte)RegionCommandKind.MessageSteps);
 
-    /// <summary>Whether a command belongs to the second set, which stores of earlier releases cannot apply.</summary>
-    public static bool NeedsUpgrade(ReadOnlyMemory<byte> command) =>
-        SplitCommand(command).Kind >= RegionCommandKind.WriteEach;
-
     /// <summary>Returns the kind and the fields of a command; the kind is 0 for other bytes.</summary>
     public static (RegionCommandKind Kind, ReadOnlyMemory<byte> Body) SplitCommand(ReadOnlyMemory<byte> command)
     {
@@ -217,20 +210,6 @@ internal static class RegionFormat
             TransactionStep.TryReadFirst(body, kind)?.FirstKey ?? default,
         var (kind, body) => IsWrite(kind) ? WriteOperation.ReadFirstKey(body) : default,
     };
-
-    /// <summary>Returns the lowest and the highest key of at least one operation.</summary>
-    public static (ReadOnlyMemory<byte> First, ReadOnlyMemory<byte> Last) KeysOf(
-        IReadOnlyList<WriteOperation> operations)
-    {
-        var (first, last) = (operations[0].Key, operations[0].Key);
-        foreach (var operation in operations)
-        {
-            first = operation.Key.Span.SequenceCompareTo(first.Span) < 0 ? operation.Key : first;
-            last = operation.Key.Span.SequenceCompareTo(last.Span) > 0 ? operation.Key : last;
-        }
-
-        return (first, last);
-    }
 
     /// <summary>
     /// Returns the key of a query, or the start of its range if the region serves it; empty for other queries.

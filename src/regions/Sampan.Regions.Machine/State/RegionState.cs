@@ -11,9 +11,8 @@ namespace Sampan.Regions.Machine.State;
 /// </summary>
 internal sealed class RegionState
 {
-    // In format 1, sessions included no results. Its records are valid in the later ones. A state has the lowest
-    // format with the fields that it needs, so that stores of earlier releases can read it.
-    private const byte PlainFormat = 2, TimedFormat = 3, StepsFormat = 4, PresenceFormat = 5, SharingFormat = 6;
+    // Stored states can have any format from 1 on. Format 1 has the fields of format 2.
+    private const byte TimedFormat = 3, StepsFormat = 4, PresenceFormat = 5, SharingFormat = 6;
     private const byte Format = 7;
 
     /// <summary>The state of a new region, which has all keys or none.</summary>
@@ -61,28 +60,28 @@ internal sealed class RegionState
     /// <summary>The latest deadline of an abort that was deleted, here or before its key came here.</summary>
     public long FenceTicks { get; set; }
 
-    /// <summary>Whether the region has executed such a command, which proves that all members know it.</summary>
+    /// <summary>Whether the region has executed such a command. Only version 0.4 acts on this.</summary>
     public bool HasPresenceSteps { get; set; }
 
     /// <summary>
-    /// Whether additions can share a key, and each request has its own reservation. An earlier release would give
-    /// the same steps other results, so a command of its own begins this.
+    /// Whether additions can share a key, and each request has its own reservation. This changes the results of
+    /// steps, so all replicas begin it at the same entry.
     /// </summary>
     public bool SharesKeys { get; set; }
 
     /// <summary>
-    /// Whether each write has one intent for a numeric key, whatever its operations. A command of its own begins this
-    /// too. Invariant: the region then <see cref="SharesKeys"/>.
+    /// Whether each write has one intent for a numeric key, whatever its operations. A command begins this, because a new
+    /// region must be equal on stores of version 0.4. Invariant: the region then <see cref="SharesKeys"/>.
     /// </summary>
     public bool SharesNumbers { get; set; }
 
     /// <summary>
-    /// Whether the region has had a step or an intent with a range, which proves that all members know them. Invariant:
-    /// the region then <see cref="SharesKeys"/>.
+    /// Whether the region has had a step or an intent with a range. Only version 0.4 acts on this. Invariant: the
+    /// region then <see cref="SharesKeys"/>.
     /// </summary>
     public bool HasRanges { get; private set; }
 
-    /// <summary>Whether the region has had a step with messages, which proves that all members know it.</summary>
+    /// <summary>Whether the region has had a step with messages. Only version 0.4 acts on this.</summary>
     public bool HasMessages { get; set; }
 
     /// <summary>Describes the region to its callers.</summary>
@@ -113,11 +112,10 @@ internal sealed class RegionState
     }
 
     /// <summary>
-    /// Encodes it: format (1), applied index (8), number of sessions (4), next checked session (8), and the
-    /// <see cref="RegionReport"/>. Format 3 adds time (8), next expiry (8), the hold's backup (8), its end (8), whether
-    /// it is intact (1), and whether the region is restored (1). Format 4 adds the last row (8) and the fence (8).
-    /// Format 5 has the same fields, and stands for <see cref="HasPresenceSteps"/>. Format 6 adds that flag (1), and
-    /// stands for <see cref="SharesKeys"/>. In format 7, that byte has the <see cref="RegionTraits"/>.
+    /// Encodes it: format (1), applied index (8), number of sessions (4), next checked session (8), the
+    /// <see cref="RegionReport"/>, time (8), next expiry (8), the hold's backup (8), its end (8), whether it is intact
+    /// (1), whether the region is restored (1), the last row (8), the fence (8), and the <see cref="RegionTraits"/>
+    /// (1).
     /// </summary>
     public byte[] Encode() => EncodeAt(AppliedIndex);
 
@@ -125,32 +123,16 @@ internal sealed class RegionState
     public byte[] EncodeAt(ulong appliedIndex)
     {
         var writer = new ByteWriter();
-        var format = NextExpiryTicks == 0 && Hold == default && !IsRestored ? PlainFormat : TimedFormat;
-        format = HasPresenceSteps ? PresenceFormat : LastRow == 0 && FenceTicks == 0 ? format : StepsFormat;
-        format = SharesKeys ? SharingFormat : format;
-        format = Traits > (RegionTraits.PresenceSteps | RegionTraits.SharedKeys) ? Format : format;
-        writer.Byte(format);
+        writer.Byte(Format);
         writer.UInt64(appliedIndex);
         writer.Int32(Sessions);
         writer.UInt64(NextChecked);
         Report.WriteTo(writer);
-        if (format >= TimedFormat)
-        {
-            writer.UInt64((ulong)TimeTicks, (ulong)NextExpiryTicks, Hold.Backup, (ulong)Hold.EndTicks);
-            writer.Byte(Hold.IsIntact ? (byte)1 : (byte)0);
-            writer.Byte(IsRestored ? (byte)1 : (byte)0);
-        }
-
-        if (format >= StepsFormat)
-        {
-            writer.UInt64(LastRow, (ulong)FenceTicks);
-        }
-
-        if (format >= SharingFormat)
-        {
-            writer.Byte((byte)(format == Format ? Traits : Traits & RegionTraits.PresenceSteps));
-        }
-
+        writer.UInt64((ulong)TimeTicks, (ulong)NextExpiryTicks, Hold.Backup, (ulong)Hold.EndTicks);
+        writer.Byte(Hold.IsIntact ? (byte)1 : (byte)0);
+        writer.Byte(IsRestored ? (byte)1 : (byte)0);
+        writer.UInt64(LastRow, (ulong)FenceTicks);
+        writer.Byte((byte)Traits);
         return writer.ToArray();
     }
 

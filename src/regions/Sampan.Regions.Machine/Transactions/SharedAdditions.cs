@@ -1,4 +1,5 @@
 using Sampan.Base;
+using Sampan.Regions.Machine.Earlier;
 using Sampan.Regions.Machine.State;
 using Sampan.Regions.Machine.Writes;
 

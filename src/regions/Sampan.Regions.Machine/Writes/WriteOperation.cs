@@ -197,7 +197,7 @@ internal readonly record struct WriteOperation
         return reader.IsComplete && count > 0 ? all : null;
     }
 
-    /// <summary>Decodes an operation. Each kind of command keeps the meaning of its first release.</summary>
+    /// <summary>Decodes an operation. Stored logs rely on what each kind of command refuses.</summary>
     public static bool TryRead(ref ByteReader reader, RegionCommandKind command, out WriteOperation operation)
     {
         var (hasFlags, isStep) = (command != RegionCommandKind.Write, RegionFormat.HasSteps(command));

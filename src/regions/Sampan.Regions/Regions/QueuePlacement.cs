@@ -24,7 +24,7 @@ internal sealed class QueuePlacement(StoreHost host, RegionStore store, IPlacedQ
     /// <summary>
     /// Makes the cluster create the placement group and the queue regions, unless they exist, and returns those that
     /// may get partitions, by ascending ID: at least one. Waits until it is canceled if no region gets all its voters.
-    /// Throws a <see cref="RaftException"/> if the demand fails, for example because a member runs an earlier release.
+    /// Throws a <see cref="RaftException"/> if the demand fails.
     /// </summary>
     public async Task<IReadOnlyList<GroupId>> DemandAsync(CancellationToken cancellation)
     {

@@ -1,4 +1,3 @@
-using System.Text;
 using Sampan.Composition;
 using Sampan.GroupAccess;
 using Sampan.Health;
@@ -6,7 +5,6 @@ using Sampan.Io;
 using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Placement;
-using Sampan.Placement.Commands;
 using Sampan.Regions.Machine.Format;
 using Sampan.Regions.Outbox;
 using Sampan.Regions.Transactions;
@@ -46,34 +44,9 @@ internal sealed class RegionChannel(GroupId group, StoreHost host) : IGroupChann
             RequireTime(clock, command);
         }
 
-        if (_store is not null && RegionFormat.NeedsUpgrade(command))
+        if (_store is not null && RegionFormat.SplitCommand(command).Kind == RegionCommandKind.MessageSteps)
         {
-            await _store.Upgrade.EnsureAsync(host).WaitAsync(cancellation).ConfigureAwait(false);
-        }
-
-        if (_store is not null && RegionFormat.SplitCommand(command).Kind is var kind && RegionFormat.HasSteps(kind))
-        {
-            await _store.Transactions.EnsureAsync(host).WaitAsync(cancellation).ConfigureAwait(false);
-            if (kind == RegionCommandKind.PresenceSteps)
-            {
-                await _store.Presence.EnsureAsync(host).WaitAsync(cancellation).ConfigureAwait(false);
-            }
-
-            if (RegionFormat.HasRanges(kind))
-            {
-                await _store.Ranges.EnsureAsync(host).WaitAsync(cancellation).ConfigureAwait(false);
-            }
-
-            if (kind == RegionCommandKind.MessageSteps)
-            {
-                await AdmitMessagesAsync(_store, command, cancellation).ConfigureAwait(false);
-            }
-        }
-
-        if (group == RegionNumber.Placement && SetsInheritingRule(command.Span)
-            && _regions?.Replicas.State is { HasInheritance: false } state)
-        {
-            await RequireInheritanceAsync(state, cancellation).ConfigureAwait(false);
+            await AdmitMessagesAsync(_store, command, cancellation).ConfigureAwait(false);
         }
 
         return await _channel.ProposeAsync(command, term, cancellation).ConfigureAwait(false);
@@ -110,37 +83,17 @@ internal sealed class RegionChannel(GroupId group, StoreHost host) : IGroupChann
         }
     }
 
-    private static bool SetsInheritingRule(ReadOnlySpan<byte> command)
-    {
-        var part = RequestFormat.TryReadCommand(command, out _) ? RequestFormat.NamedPartOf(command) : [];
-        return RequestFormat.TryReadName(ref part, out var name) && Ascii.Equals(name, SetInheritingRule.Name);
-    }
-
     private static RaftException Refuse(string reason) =>
         new(RaftErrorCode.InvalidRequest, RequestOutcome.NotApplied, reason) { IsFinal = true };
 
-    private async ValueTask AdmitMessagesAsync(
+    private static async ValueTask AdmitMessagesAsync(
         RegionStore store, ReadOnlyMemory<byte> command, CancellationToken cancellation)
     {
         var topics = store.Topics ?? throw Refuse(
             "an embedded key-value store has no message queue, so a write cannot send a message: keep these keys in "
             + "`sampan server`");
         var messages = SentMessages.Of(command) ?? throw Refuse("a message of the write cannot be read");
-        await store.Messages.EnsureAsync(host).WaitAsync(cancellation).ConfigureAwait(false);
         await topics.AdmitAsync(messages, cancellation).ConfigureAwait(false);
-    }
-
-    // After this error code, the caller copies the values instead. So it need not wait for a member that is down.
-    private async Task RequireInheritanceAsync(PlacementState state, CancellationToken cancellation)
-    {
-        var members = _channel.Group.Status.Configuration;
-        if (await host.Features.FindObstacleAsync(Feature.RuleInheritance, members, state.NameOf, cancellation)
-            .ConfigureAwait(false) is { } obstacle)
-        {
-            host.Events.OnRemark(
-                $"a new rule does not follow changes of its enclosing rule until you set it again: {obstacle.Message}");
-            throw new RaftException(RaftErrorCode.UnknownCommand, RequestOutcome.NotApplied, obstacle.Message);
-        }
     }
 
     private void RequireLibrary(bool needsMajority)

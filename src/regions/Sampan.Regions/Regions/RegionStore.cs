@@ -6,6 +6,7 @@ using Sampan.MultiRaft.Abstractions;
 using Sampan.Placement;
 using Sampan.Regions.Agents;
 using Sampan.Regions.Backups;
+using Sampan.Regions.Earlier;
 using Sampan.Regions.Health;
 using Sampan.Regions.Machine.Format;
 using Sampan.Regions.Outbox;
@@ -53,13 +54,6 @@ internal sealed class RegionStore : IDisposable
         Problem = options.FindProblem();
         Undo = new UndoStorage(Database);
         Machines = new DurableRegions(Undo) { Problem = Problem };
-        Transactions = new TransactionUpgrade(Replicas, Machines, Feature.Transactions, region => region.LastRow > 0);
-        Presence = new TransactionUpgrade(Replicas, Machines, Feature.IfPresent, region => region.HasPresenceSteps);
-        Sharing = new TransactionUpgrade(Replicas, Machines, Feature.SharedKeys, region => region.SharesKeys);
-        Numbers = new TransactionUpgrade(Replicas, Machines, Feature.SharedNumbers, region => region.SharesNumbers);
-        Ranges = new TransactionUpgrade(Replicas, Machines, Feature.Ranges, region => region.HasRanges);
-        Messages = new TransactionUpgrade(Replicas, Machines, Feature.KeyMessages, region => region.HasMessages);
-        Upgrade = new RegionUpgrade(Replicas);
     }
 
     /// <summary>
@@ -89,27 +83,6 @@ internal sealed class RegionStore : IDisposable
     /// <summary>The first revisions of regions that a restored cluster creates.</summary>
     public FirstRevisions FirstRevisions { get; } = new();
 
-    /// <summary>Knows whether all stores can apply the commands of this release.</summary>
-    public RegionUpgrade Upgrade { get; }
-
-    /// <summary>Knows whether all stores can apply writes across regions.</summary>
-    public TransactionUpgrade Transactions { get; }
-
-    /// <summary>Knows whether all stores can apply the condition that a key exists.</summary>
-    public TransactionUpgrade Presence { get; }
-
-    /// <summary>Knows whether all stores let additions share a key.</summary>
-    public TransactionUpgrade Sharing { get; }
-
-    /// <summary>Knows whether all stores let all numeric operations share a key.</summary>
-    public TransactionUpgrade Numbers { get; }
-
-    /// <summary>Knows whether all stores can check and freeze ranges.</summary>
-    public TransactionUpgrade Ranges { get; }
-
-    /// <summary>Knows whether all stores can apply writes with messages.</summary>
-    public TransactionUpgrade Messages { get; }
-
     /// <summary>The topics for the messages of writes; null if this store has no message queue.</summary>
     public IOutboxTopics? Topics { get; set; }
 
@@ -124,6 +97,9 @@ internal sealed class RegionStore : IDisposable
 
     /// <summary>Whether a region of this store begins at a key, because the key-value store was split.</summary>
     public bool HasBoundary => Machines.All.Any(region => region.Value.Report.Range is { Start.IsEmpty: false });
+
+    /// <summary>Whether a region of this store has had a step of a write.</summary>
+    public bool HasSteps => Machines.All.Any(region => region.Value.Deadlines.LastRow > 0);
 
     /// <summary>The state machines.</summary>
     public DurableRegions Machines { get; }
@@ -191,6 +167,7 @@ internal sealed class RegionStore : IDisposable
             StoreJob.Every(_checkInterval, "flush the keys", _ => FlushAsync(host)),
             new("manage regions", agent.CheckAsync) { Interval = () => agent.Interval, NextChange = () => Goals.Next },
             .. new RegionTimers(host, this, _requestTimeout).DeclareJobs(Abandoned),
+            new UpgradeRecord(host, Replicas, _requestTimeout).DeclareJob(),
             StoreJob.Every(SpaceRecovery.Interval, "free the space of keys", new SpaceRecovery(this, host).CheckAsync),
             .. Comparison?.DeclareJobs(_options.ComparisonInterval) ?? [],
             Points.DeclareJob(),

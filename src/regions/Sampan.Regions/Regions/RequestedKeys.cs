@@ -34,6 +34,7 @@ internal readonly record struct RequestedKeys(KeyRange Keys, bool IsWrite)
             : !request.IsEmpty && request.Span[0] == RequestFormat.Query ? request[1..] : default;
         if (group == RegionNumber.Placement)
         {
+            // Clients of version 0.4 send are-kept-together and read-upgrade.
             var named = part.Span;
             var areRoutes = !isCommand && RequestFormat.TryReadName(ref named, out var name)
                 && (name.SequenceEqual("read-routes"u8) || name.SequenceEqual("are-kept-together"u8)

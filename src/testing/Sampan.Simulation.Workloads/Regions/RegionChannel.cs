@@ -26,12 +26,12 @@ internal sealed class RegionChannel(SimulationWorld world, RegisterClients clien
     public ValueTask<ReadOnlyMemory<byte>> ProposeAsync(
         ReadOnlyMemory<byte> command, ulong? term, CancellationToken cancellation)
     {
-        // This workload stands for a cluster during the upgrade, whose clients must do without steps.
+        // Only the workload Transactions has members that complete abandoned writes.
         if (world.Shape.Workload == SimulatedWorkload.Regions
             && RegionFormat.HasSteps(RegionFormat.SplitCommand(command).Kind))
         {
             return ValueTask.FromException<ReadOnlyMemory<byte>>(new RaftException(
-                RaftErrorCode.UnknownCommand, RequestOutcome.NotApplied, "a member is not upgraded yet"));
+                RaftErrorCode.InvalidRequest, RequestOutcome.NotApplied, "this workload has no writes across regions"));
         }
 
         var bytes = command.ToArray();

@@ -12,9 +12,6 @@ namespace Sampan.Simulation.Regions;
 /// <summary>Tells clients where regions are, as any of their replicas knows it. So a report can be old.</summary>
 internal sealed class RegionReports(SimulationWorld world, RegisterClients clients, Prng prng) : IRegionDirectory
 {
-    /// <summary>Whether the latest question for a rule got the answer that there is none.</summary>
-    public bool HasDeniedRule { get; private set; }
-
     /// <summary>Adds the faults of the client's process to a channel.</summary>
     public Func<IGroupChannel, IGroupChannel> Connect { get; init; } = channel => channel;
 
@@ -39,20 +36,6 @@ internal sealed class RegionReports(SimulationWorld world, RegisterClients clien
 
         return Task.FromResult<IReadOnlyCollection<RegionRoute>>(routes);
     }
-
-    /// <summary>
-    /// A rule for any keys exists at random times. The agents divide its keys, as moves of several chunks do, but need
-    /// not join them again. So a permanent rule would let clients wait for ever.
-    /// </summary>
-    public Task<bool> AreKeptTogetherAsync(
-        ReadOnlyMemory<byte> first, ReadOnlyMemory<byte> last, CancellationToken cancellation)
-    {
-        HasDeniedRule = prng.Chance(1, 2);
-        return Task.FromResult(!HasDeniedRule);
-    }
-
-    /// <summary>Half of the clients begin without batches, as during an upgrade.</summary>
-    public Task<bool> IsUpgradedAsync() => Task.FromResult(prng.Chance(1, 2));
 
     /// <inheritdoc/>
     public void Post(ICompletion work) => world.PlanAfter(TimeSpan.Zero, work.Complete);

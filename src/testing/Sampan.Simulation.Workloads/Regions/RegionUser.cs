@@ -8,7 +8,7 @@ using Sampan.MultiRaft.Abstractions;
 namespace Sampan.Simulation.Regions;
 
 /// <summary>A program with a client of the key-value store. Its requests at one time share a batch.</summary>
-internal sealed class RegionUser(KeyValueStore store, RegionReports reports, RegionHistory history, Prng prng)
+internal sealed class RegionUser(KeyValueStore store, RegionHistory history, Prng prng)
 {
     // A chunk with all lists must fit into an entry.
     private const int ElementsMax = 40;
@@ -59,8 +59,7 @@ internal sealed class RegionUser(KeyValueStore store, RegionReports reports, Reg
     }
 
     // Returns whether the request succeeded; null if it may have taken effect.
-    private async Task<bool?> TryAsync<TResult>(
-        ValueTask<TResult> request, Action<TResult> succeeded, bool hasSeveralKeys = false)
+    private async Task<bool?> TryAsync<TResult>(ValueTask<TResult> request, Action<TResult> succeeded)
     {
         try
         {
@@ -70,11 +69,6 @@ internal sealed class RegionUser(KeyValueStore store, RegionReports reports, Reg
         catch (RaftException exception)
         {
             return exception.Outcome == RequestOutcome.NotApplied ? false : null;
-        }
-        catch (CommandException) when (hasSeveralKeys && reports.HasDeniedRule)
-        {
-            // The keys are in different regions. Any other refusal fails the simulation.
-            return false;
         }
     }
 
@@ -225,8 +219,7 @@ internal sealed class RegionUser(KeyValueStore store, RegionReports reports, Reg
             result => history.Lists.Complete(call, new Transaction(keys.SelectMany((key, i) => new[]
             {
                 TransactionStep.ReadList(key, Elements(result.Previous[i])), TransactionStep.Append(key, elements[i]),
-            }))),
-            hasSeveralKeys: first + 1 < ClientKeys.Lists.Count).ConfigureAwait(false);
+            })))).ConfigureAwait(false);
         if (isDone == false)
         {
             history.Lists.Fail(call);

@@ -49,7 +49,7 @@ internal sealed class RegionWorkload : IPartClients
         _newUser = () =>
         {
             var reports = new RegionReports(world, clients, prng.Fork());
-            return new RegionUser(new KeyValueStore(reports, RequestTimeout, _clock), reports, _history, prng.Fork());
+            return new RegionUser(new KeyValueStore(reports, RequestTimeout, _clock), _history, prng.Fork());
         };
         _newAgent = () => new MoveAgent(
             regions, _checker, new RegionReports(world, clients, prng.Fork()), RequestTimeout, _clock, prng.Fork());

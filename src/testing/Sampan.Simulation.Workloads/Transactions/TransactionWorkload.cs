@@ -160,10 +160,12 @@ internal sealed class TransactionWorkload(
 
             member.Process.Clock.WallOffset = store.WallSkew;
             member.Job.Check(ListLed(store));
-            foreach (var (region, rows) in ListLed(store).Where(one => !one.Item2.SharesNumbers))
+            foreach (var (region, _) in ListLed(store).Where(one => !one.Item2.SharesNumbers))
             {
-                var isEarlier = !rows.SharesKeys && _checksPerSharing > 1;
-                var command = isEarlier ? RegionFormat.ShareKeys() : RegionFormat.ShareNumbers();
+                // A member of version 0.4 can first let only the additions share keys.
+                var command = _checksPerSharing > 1 && prng.Chance(1, 2)
+                    ? RegionFormat.Command(RegionCommandKind.ShareKeys, new ByteWriter())
+                    : RegionFormat.ShareNumbers();
                 _ = prng.Chance(1, _checksPerSharing)
                     ? member.Regions.Open(region).ProposeAsync(command, term: null, default).AsTask()
                     : null;

@@ -26,12 +26,6 @@ internal sealed class DistantRegions(TestRegions regions, TimeSpan roundTrip, Ti
         bool wantsAll, ReadConsistency consistency, CancellationToken cancellation) =>
         regions.ReadRoutesAsync(wantsAll, consistency, cancellation);
 
-    public Task<bool> AreKeptTogetherAsync(
-        ReadOnlyMemory<byte> first, ReadOnlyMemory<byte> last, CancellationToken cancellation) =>
-        regions.AreKeptTogetherAsync(first, last, cancellation);
-
-    public Task<bool> IsUpgradedAsync() => regions.IsUpgradedAsync();
-
     public void Post(ICompletion work) => regions.Post(work);
 
     public Task SetRuleAsync(PlacementRule rule, CancellationToken cancellation) =>

@@ -34,14 +34,11 @@ internal sealed class TestRegions(IRegionStorage? storage = null) : IRegionDirec
     /// <summary>The size of all answers to queries.</summary>
     public long ReadBytes { get; private set; }
 
-    /// <summary>The rules of the cluster.</summary>
-    public List<PlacementRule> Rules { get; } = [];
-
     /// <summary>Runs once, after the next answer to a query was read and before the caller gets it.</summary>
     public Action? AfterRead { get; set; }
 
-    /// <summary>Whether clients use batches, which leave only with <see cref="RunPosted"/>.</summary>
-    public bool AcceptsBatches { get; set; }
+    /// <summary>Whether batches leave only with <see cref="RunPosted"/>. Otherwise each request leaves at once.</summary>
+    public bool JoinsRequests { get; set; }
 
     /// <summary>The time of the next commands.</summary>
     public long TimeTicks { get; set; }
@@ -61,6 +58,11 @@ internal sealed class TestRegions(IRegionStorage? storage = null) : IRegionDirec
     /// <summary>What each region waits for.</summary>
     public (GroupId Group, RegionDeadlines Rows)[] Deadlines =>
         [.. _regions.Select(one => (one.Key, ((RegionMachine)one.Value.Machine).Deadlines))];
+
+    /// <summary>Whether a region has a row that is no record. A record stays until further steps follow.</summary>
+    public bool HasIntents => _regions.Values
+        .SelectMany(region => RegionResult.TryDecode(region.Answer(RowPage.EncodeQuery(backup: 0, after: 0)))!.Found)
+        .Any(found => !TransactionRow.TryDecode(found.Value)!.IsRecord);
 
     public static GroupId Id(int region) => RegionNumber.ToGroup(RegionNumber.First + (ulong)region);
 
@@ -83,16 +85,19 @@ internal sealed class TestRegions(IRegionStorage? storage = null) : IRegionDirec
             [.. _regions.Select(one => new RegionRoute(one.Key, one.Value.Report.Range, one.Value.Report.Version))]);
     }
 
-    public Task<bool> AreKeptTogetherAsync(
-        ReadOnlyMemory<byte> first, ReadOnlyMemory<byte> last, CancellationToken cancellation)
+    public void Post(ICompletion work)
     {
-        var parts = new RuleTable(Rules).Find(first.Span).KeepTogether;
-        return Task.FromResult(KeyGroups.StartOf(first.Span, parts).SequenceEqual(KeyGroups.StartOf(last.Span, parts)));
+        if (JoinsRequests)
+        {
+            _posted.Enqueue(work);
+            return;
+        }
+
+        var context = SynchronizationContext.Current;
+        SynchronizationContext.SetSynchronizationContext(null);
+        work.Complete();
+        SynchronizationContext.SetSynchronizationContext(context);
     }
-
-    public Task<bool> IsUpgradedAsync() => Task.FromResult(AcceptsBatches);
-
-    public void Post(ICompletion work) => _posted.Enqueue(work);
 
     /// <summary>Runs all posted work. Without the test's context, its continuations run here too.</summary>
     public void RunPosted()
@@ -143,12 +148,7 @@ internal sealed class TestRegions(IRegionStorage? storage = null) : IRegionDirec
         ((Region)Open(Id(region))).Machine.Install(snapshot);
     }
 
-    /// <summary>Acts like a cluster with a member of an earlier release.</summary>
-    public void RefuseSteps() => Refuse = command => RegionFormat.StepsOf(command) is null
-        ? null
-        : new RaftException(RaftErrorCode.UnknownCommand, RequestOutcome.NotApplied, "upgrade member 3");
-
-    /// <summary>Lets numeric operations share keys, as the members do after the first conflict.</summary>
+    /// <summary>Lets numeric operations share keys, as the members do after the first step.</summary>
     public void ShareKeys()
     {
         foreach (var region in _regions.Values)

@@ -5,9 +5,11 @@ using Sampan.MultiRaft.Abstractions;
 using Sampan.Regions.Machine.Format;
 using Sampan.Regions.Machine.Moves;
 using Sampan.Regions.Machine.Reads;
+using Sampan.Regions.Machine.State;
 using Sampan.Regions.Machine.Writes;
 using Sampan.Sessions;
 using Sampan.Testing.Regions;
+using Sampan.TestSupport;
 
 namespace Sampan.Regions.Machine.Tests.Fixture;
 
@@ -36,6 +38,21 @@ internal sealed class TestRegion
     public List<ReadOnlyMemory<byte>> Log { get; } = [];
 
     public long TimeTicks { get; set; }
+
+    /// <summary>The state as the storage has it.</summary>
+    public RegionState StoredState => Storage.TryRead(new RegionKeys(Id).State, out var stored)
+        ? RegionState.Decode(stored)
+        : throw new InvalidOperationException("The region has stored no state.");
+
+    /// <summary>The stored command that lets only additions share keys.</summary>
+    public static byte[] ShareKeys { get; } = ReadStored("region-6")[^1];
+
+    /// <summary>Returns the snapshot and the commands in a folder of <c>tests/compatibility</c>.</summary>
+    public static byte[][] ReadStored(string name) =>
+    [
+        .. File.ReadAllLines(Path.Combine(RepositoryRoot.Path, "tests/compatibility", name, "region.txt"))
+            .Where(line => !line.StartsWith('#')).Select(Convert.FromHexString),
+    ];
 
     public static ReadOnlyMemory<byte> Bytes(string text) => Encoding.UTF8.GetBytes(text);
 

@@ -24,13 +24,8 @@ internal sealed class DeclaredRules(IReadOnlyList<PlacementRule> rules)
             {
                 try
                 {
-                    if (await directory.ChangeRuleAsync(rule, stopping).ConfigureAwait(false) is { Obstacle: null })
-                    {
-                        return;
-                    }
-
-                    // The rule is in effect, but it inherits only when all stores run this release.
-                    refusals++;
+                    await directory.SetRuleAsync(rule, stopping).ConfigureAwait(false);
+                    return;
                 }
                 catch (CommandException refusal)
                 {

@@ -158,7 +158,7 @@ internal sealed class RegionAgent
         }
     }
 
-    // A member on a removed store leaves without a goal, because earlier releases refuse a goal with too few voters.
+    // A member on a removed store leaves without a goal, because a goal with too few voters is refused.
     private static bool HasWork(PlacementState state, ulong region) => state.Regions.GetValueOrDefault(region) switch
     {
         { Goal: not null } => true,

@@ -1,10 +1,8 @@
 using Sampan.Composition;
 using Sampan.GroupAccess;
-using Sampan.Health;
 using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Placement;
-using Sampan.Regions.Machine;
 using Sampan.Regions.Machine.Backups;
 using Sampan.Regions.Machine.Format;
 using Sampan.Regions.Machine.State;
@@ -17,7 +15,7 @@ namespace Sampan.Regions.Agents;
 
 /// <summary>
 /// The jobs that propose what is due by the clock: they delete expired keys, clean up after abandoned backups and
-/// writes, and upgrade the regions. An attempt that fails is repeated a second later.
+/// writes, and let numeric operations share keys. An attempt that fails is repeated a second later.
 /// </summary>
 internal sealed class RegionTimers(StoreHost host, RegionStore store, TimeSpan requestTimeout)
 {
@@ -38,27 +36,14 @@ internal sealed class RegionTimers(StoreHost host, RegionStore store, TimeSpan r
 
     private Task CheckAsync()
     {
-        if (store.Replicas.State is { AreRegionsUpgraded: false } state && Leads(RegionNumber.Placement)
-            && RegionReplicas.HasKeys(state, host))
-        {
-            host.Jobs.Begin("upgrade the regions", key: 0, _ => TryUpgradeAsync());
-        }
-
-        if (host.StatusOf(RegionNumber.Placement)?.Configuration is { } members)
-        {
-            // The first write across regions can come while a member is down.
-            Feature[] features =
-            [
-                Feature.Transactions, Feature.IfPresent, Feature.SharedKeys, Feature.SharedNumbers, Feature.Ranges,
-                Feature.KeyMessages,
-            ];
-            host.Jobs.Begin("ask for features", key: 0, ended => host.Features.PrepareAsync(members, ended, features));
-        }
-
         var now = host.Time.GetUtcNow().UtcTicks;
         foreach (var (group, region) in store.Machines.All)
         {
-            Share(group, region.Deadlines);
+            // Only steps have intents, so a region without them stays idle.
+            if (region.Deadlines is { LastRow: > 0, SharesNumbers: false })
+            {
+                host.Jobs.Begin("let numeric operations share keys", group.Value, ended => TryShareAsync(group, ended));
+            }
 
             // Only this replica knows of its view, so a follower proposes the command too.
             var (expiry, view, hold, _, _) = region.Deadlines;
@@ -71,49 +56,16 @@ internal sealed class RegionTimers(StoreHost host, RegionStore store, TimeSpan r
         return Task.CompletedTask;
     }
 
-    private async Task TryUpgradeAsync()
+    private async Task TryShareAsync(GroupId group, CancellationToken stopping)
     {
         try
         {
-            await store.Upgrade.EnsureAsync(host).ConfigureAwait(false);
+            await new LocalChannel(group, host).ProposeAsync(RegionFormat.ShareNumbers(), term: null, stopping)
+                .ConfigureAwait(false);
         }
         catch (RaftException)
         {
-            // A member is not upgraded yet, which is no failure.
-        }
-    }
-
-    // A format prevents a rollback, so a cluster begins to use it only when it has had a conflict.
-    private void Share(GroupId group, RegionDeadlines region)
-    {
-        if (!region.SharesNumbers && IsWanted(store.Numbers))
-        {
-            Begin("let numeric operations share keys", store.Numbers, RegionFormat.ShareNumbers());
-        }
-
-        if (!region.SharesKeys && IsWanted(store.Sharing))
-        {
-            Begin("let additions share keys", store.Sharing, RegionFormat.ShareKeys());
-        }
-
-        bool IsWanted(TransactionUpgrade upgrade) =>
-            region.LastRow > 0 && (region.Conflicts > 0 || (Leads(group) && upgrade.IsInUse));
-
-        void Begin(string name, TransactionUpgrade upgrade, byte[] command) =>
-            host.Jobs.Begin(name, group.Value, stopping => TryShareAsync(group, upgrade, command, stopping));
-    }
-
-    private async Task TryShareAsync(
-        GroupId group, TransactionUpgrade upgrade, byte[] command, CancellationToken stopping)
-    {
-        try
-        {
-            await upgrade.EnsureAsync(host).ConfigureAwait(false);
-            await new LocalChannel(group, host).ProposeAsync(command, term: null, stopping).ConfigureAwait(false);
-        }
-        catch (RaftException)
-        {
-            // A member is not upgraded yet, or the region has no leader.
+            // The region has no leader.
         }
     }
 

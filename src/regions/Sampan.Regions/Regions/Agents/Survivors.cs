@@ -25,11 +25,7 @@ internal sealed class Survivors(StoreHost host, IGroupDirectory groups, Configur
         var found = await Task.WhenAll(stores.Select(store => ReadAsync(store, region, cancellation)))
             .ConfigureAwait(false);
         var replicas = found.OfType<Replica>().ToArray();
-
-        // An earlier release does not report its last entry.
-        var best = Array.TrueForAll(replicas, one => one.Last is not null)
-            ? replicas.MaxBy(one => one.Last)
-            : replicas.MaxBy(one => one.AppliedIndex);
+        var best = replicas.MaxBy(one => one.Last);
         if (best is null)
         {
             return null;
@@ -50,10 +46,10 @@ internal sealed class Survivors(StoreHost host, IGroupDirectory groups, Configur
     {
         try
         {
-            var (members, read) = await groups.ReadReplicaAsync(store, region, query: default, cancellation)
+            var (members, _) = await groups.ReadReplicaAsync(store, region, query: default, cancellation)
                 .ConfigureAwait(false);
             var last = await AskAsync(store, Question.LastEntry, region, cancellation).ConfigureAwait(false);
-            return QueuePlacement.HasState(members) ? new(store, members, read.Applied.Index, Decode(last)) : null;
+            return QueuePlacement.HasState(members) ? new(store, members, Decode(last)) : null;
         }
         catch (RaftException exception) when (exception.Code == RaftErrorCode.UnknownGroup)
         {
@@ -61,10 +57,10 @@ internal sealed class Survivors(StoreHost host, IGroupDirectory groups, Configur
         }
     }
 
-    private static (ulong Term, ulong Index)? Decode(byte[] answer)
+    private static (ulong Term, ulong Index) Decode(byte[] answer)
     {
         var reader = new ByteReader(answer);
-        return answer.Length == 0 ? null : (reader.UInt64(), reader.UInt64());
+        return (reader.UInt64(), reader.UInt64());
     }
 
     private async Task<byte[]> AskAsync(
@@ -76,6 +72,5 @@ internal sealed class Survivors(StoreHost host, IGroupDirectory groups, Configur
             RaftErrorCode.Unavailable, RequestOutcome.NotApplied, $"store {store} cannot continue group {region}");
     }
 
-    private sealed record Replica(
-        StoreId Store, Configuration Members, ulong AppliedIndex, (ulong Term, ulong Index)? Last);
+    private sealed record Replica(StoreId Store, Configuration Members, (ulong Term, ulong Index) Last);
 }

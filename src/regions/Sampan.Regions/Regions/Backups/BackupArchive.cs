@@ -65,10 +65,7 @@ internal sealed class BackupArchive : IDisposable
 
     private long EndOfRecords => LengthBytes - SHA256.HashSizeInBytes;
 
-    /// <summary>
-    /// An earlier release skips the records of messages. So it can still restore an ordinary backup after a rollback,
-    /// and only a backup with all messages has a format that it refuses.
-    /// </summary>
+    /// <summary>Returns the first line. Its format says whether the backup has all messages.</summary>
     public static byte[] FirstLineOf(bool hasMessages) => [.. hasMessages ? "sampan backup, format 2\n"u8 : FirstLine];
 
     /// <summary>Whether a file begins like a backup of any format.</summary>

@@ -148,7 +148,6 @@ internal sealed class BackupRun(
 
         if (await HasAsync(_first).ConfigureAwait(false))
         {
-            await store.Upgrade.EnsureAsync(host).WaitAsync(cancellation).ConfigureAwait(false);
             return await regions.TryFreezeAsync(FreezeOthersAsync, cancellation).ConfigureAwait(false);
         }
 

@@ -36,14 +36,14 @@ internal sealed class RecoveryPoints(StoreHost host, RegionStore store, IFileSys
     // Invariant: the file describes the point, except before the first check.
     private volatile PointFile? _file = stored;
     private volatile RecoveryPoint? _point, _flushed;
-    private volatile bool _isWanted, _isFlushWanted, _isUnsupported, _isOld;
+    private volatile bool _isWanted, _isFlushWanted, _isOld;
 
     // Only the check uses the first field, and only the requests use the others.
     private long? _behindSince;
     private TimeSpan _patience = _interval, _lastTaken;
 
     /// <summary>Whether this store has seen a step of a write, so that writes may cross regions.</summary>
-    public bool HasSteps => _file?.HasSteps == true || store.Transactions.IsInUse;
+    public bool HasSteps => _file?.HasSteps == true || store.HasSteps;
 
     /// <summary>How long this store has been running.</summary>
     public TimeSpan Uptime => host.Time.GetElapsedTime(_started);
@@ -51,7 +51,6 @@ internal sealed class RecoveryPoints(StoreHost host, RegionStore store, IFileSys
     /// <summary>Says that this learner has needed a new point for minutes; null if it has not.</summary>
     public string? Warning => !_isOld ? null
         : _point is { } point ? $"would discard the writes of keys after {point.Time.UtcDateTime:u}"
-        : _isUnsupported ? null
         : "could keep parts of writes across regions";
 
     private bool HasDatabase => store.Machines.All.Any(region => region.Value.WrittenIndex > 0);
@@ -91,10 +90,9 @@ internal sealed class RecoveryPoints(StoreHost host, RegionStore store, IFileSys
                 break;
             }
 
-            if ((_isUnsupported && !isRecent) || host.Time.GetElapsedTime(begun) >= _checkLimit)
+            if (host.Time.GetElapsedTime(begun) >= _checkLimit)
             {
-                // Voters of an earlier release make no point, and a recovery that uses none discards nothing.
-                return _isUnsupported && (point is null || !HasSteps);
+                return false;
             }
 
             _ = isRecent ? _isFlushWanted = true : _isWanted = true;
@@ -201,7 +199,6 @@ internal sealed class RecoveryPoints(StoreHost host, RegionStore store, IFileSys
         var answers = await host.Questions.AskAsync([leader], Question.Freeze, [], _patienceMax, stopping)
             .ConfigureAwait(false);
         var answer = answers.GetValueOrDefault(leader);
-        _isUnsupported = answer is [];
 
         // A broken link says nothing about the regions, and neither does a single stall. Their holds end by themselves.
         var taken = answer is null ? TimeSpan.Zero : host.Time.GetElapsedTime(begun);
@@ -227,10 +224,10 @@ internal sealed class RecoveryPoints(StoreHost host, RegionStore store, IFileSys
             await run.FreezeOnceAsync().ConfigureAwait(false);
             return [1];
         }
-        catch (RaftException failure)
+        catch (RaftException)
         {
-            // The administrator holds new formats back, or the learner asks again soon.
-            return failure.Code == RaftErrorCode.UnknownCommand ? [] : [0];
+            // The learner asks again soon.
+            return [0];
         }
         catch (OperationCanceledException)
         {

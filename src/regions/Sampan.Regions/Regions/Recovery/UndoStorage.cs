@@ -23,8 +23,8 @@ namespace Sampan.Regions.Recovery;
 /// <item>A crash keeps the batches up to one of them, so a change never survives without its old value. The Raft log
 /// then repeats the later changes and marks.</item>
 /// <item>The marks of a region are deleted from the oldest one on, and no mark needs an older one.</item>
-/// <item>An earlier release saves no old values. It also does not update the copy of the region's state, so
-/// <see cref="Load"/> notices its changes.</item>
+/// <item>A stored region can have changed without old values. The copy of its state then differs, so
+/// <see cref="Load"/> notices these changes.</item>
 /// </list>
 /// </remarks>
 internal sealed class UndoStorage(IRegionStorage storage) : IRegionStorage, IMarkedStorage

@@ -1,11 +1,12 @@
 using Sampan.Regions.Machine.State;
+using Sampan.Regions.Machine.Transactions;
 using Sampan.Regions.Machine.Writes;
 
-namespace Sampan.Regions.Machine.Transactions;
+namespace Sampan.Regions.Machine.Earlier;
 
 /// <summary>
-/// What a write needs from a key in a region that does not <see cref="RegionState.SharesNumbers"/> yet. Replicas of
-/// release 0.3 apply the same log, so these answers must never change.
+/// What a write needs from a key in a region that does not <see cref="RegionState.SharesNumbers"/> yet. Stored logs
+/// have such steps, and replicas of version 0.4 apply the same log, so these answers must never change.
 /// </summary>
 internal static class EarlierNeeds
 {

@@ -1,6 +1,6 @@
-namespace Sampan.Placement.Commands;
+namespace Sampan.Placement.Earlier;
 
-/// <summary>Records that all stores know the second set of region commands, which may be proposed afterwards.</summary>
+/// <summary>Sets <see cref="PlacementState.AreRegionsUpgraded"/>.</summary>
 internal sealed record UpgradeRegions : ICommand<PlacementState, bool>
 {
     /// <summary>Returns true.</summary>

@@ -1,6 +1,6 @@
-namespace Sampan.Placement.Queries;
+namespace Sampan.Placement.Earlier;
 
-/// <summary>Reads <see cref="PlacementState.AreRegionsUpgraded"/>. A store of an earlier release refuses it.</summary>
+/// <summary>Reads <see cref="PlacementState.AreRegionsUpgraded"/> for stores and clients of version 0.4.</summary>
 internal sealed record ReadUpgrade : IQuery<PlacementState, bool>
 {
     /// <inheritdoc/>
