@@ -146,7 +146,7 @@ public sealed class MoveCheckTests(Site site)
             CREATE SERVER far FOREIGN DATA WRAPPER postgres_fdw;
             CREATE USER MAPPING FOR postgres SERVER far OPTIONS (user 'ann')
             """);
-        var output = await map.FailAsync("move", "0", "--to=b", "--online", login);
+        var output = await map.FailAsync("move", "0", "--to=b", "--online", "--strict=false", login);
         Assert.Contains("cannot read completely (public.hidden)", output);
         Assert.Contains("options this role cannot read (postgres at far)", output);
         Assert.Contains($"only a superuser can create extensions of {map.Database} (postgres_fdw);", output);

@@ -83,7 +83,7 @@ public sealed class MoveGuardTests(Site site)
 
         await map.SucceedAsync("move", "0", "--to=a");
         await map.SucceedAsync("clean", "--older-than=0s");
-        Assert.Equal(("000", ""), (await map.DatabasesAsync(site.A), await map.DatabasesAsync(site.B)));
+        Assert.Equal(("000", "000"), (await map.DatabasesAsync(site.A), await map.DatabasesAsync(site.B)));
         Assert.Equal("7", await site.A.SqlAsync(map.Database, "SELECT amount FROM payment"));
     }
 

@@ -53,7 +53,7 @@ public sealed class MoveTests(Site site)
         Assert.Equal(writes.Count, (await Task.WhenAll(writes)).Distinct().Count());
         Assert.Equal($"{writes.Count}", await site.B.SqlAsync(map.Database, Count));
         Assert.Equal(("b", "b"), (shop.ServerOf("ann"), await map.PlacesAsync()));
-        await AssertAsync(map, onA: "000_out", onB: "000");
+        await AssertAsync(map, onA: "000 000_out", onB: "000");
     }
 
     [PostgresTheory]
@@ -126,7 +126,7 @@ public sealed class MoveTests(Site site)
         Assert.Contains("closed for a move to b", await map.SucceedAsync("list"));
         Assert.StartsWith("continue", await map.SucceedAsync("move", "0", "--to", "b"));
         Assert.Equal("1", await site.B.SqlAsync(map.Database, Count));
-        await AssertAsync(map, onA: "000_out", onB: "000");
+        await AssertAsync(map, onA: "000 000_out", onB: "000");
     }
 
     [PostgresTheory]
@@ -176,7 +176,7 @@ public sealed class MoveTests(Site site)
             $"Another command is changing shard 0 of {map.Name}",
             (await Assert.ThrowsAsync<ShardsException>(() => map.MoveAsync(
                 "b", isOnline: false, run: map.Run with { LockTimeout = TimeSpan.Zero }))).Message));
-        await AssertAsync(map, onA: "000_out", onB: "000");
+        await AssertAsync(map, onA: "000 000_out", onB: "000");
     }
 
     [PostgresFact]
@@ -187,7 +187,7 @@ public sealed class MoveTests(Site site)
         await site.B.SqlAsync("postgres", $"ALTER DATABASE {map.Database} RENAME TO moved_on_{map.Name}");
         Assert.Contains("the copy of its move is missing", await map.FailAsync("abort", "0"));
         Assert.Contains("Kept", await map.SucceedAsync("clean", "--older-than", "0s"));
-        Assert.Equal("000_out", await map.DatabasesAsync(site.A));
+        Assert.Equal("000 000_out", await map.DatabasesAsync(site.A));
     }
 
     [PostgresFact]
@@ -217,7 +217,11 @@ public sealed class MoveTests(Site site)
 
         await standby.SqlAsync("postgres", "SELECT pg_wal_replay_resume()");
         await map.MoveAsync("b", isOnline: false);
-        Assert.Equal("000_out", await map.DatabasesAsync(standby));
+
+        // The move does not wait until the standby also has the reserved name.
+        Assert.EndsWith("000_out", await map.DatabasesAsync(standby));
+        Assert.Equal("0", await standby.SqlAsync(
+            "postgres", $"SELECT count(*) FROM pg_database WHERE datname = '{map.Database}' AND datallowconn"));
         await Assert.ThrowsAnyAsync<NpgsqlException>(() => reader.SqlAsync("SELECT pg_sleep(600)"));
     }
 

@@ -212,7 +212,9 @@ public sealed class TenantTests(Site site)
         await site.A.SqlAsync("postgres", $"CREATE DATABASE {map.Name}_acme_0123456789_new_000000000");
         await site.A.SqlAsync("postgres", $"CREATE DATABASE {map.Name}_eu_new_customers");
         Assert.Contains("deleted: 3; kept: 0", await map.SucceedAsync("clean", "--older-than=0s"));
-        Assert.Equal("eu_new", await map.DatabasesAsync(site.A) + await map.DatabasesAsync(site.B));
+
+        // The move has reserved the first name.
+        Assert.Equal("0 eu_new", await map.DatabasesAsync(site.A) + await map.DatabasesAsync(site.B));
     }
 
     [PostgresFact]

@@ -51,12 +51,16 @@ internal sealed class ServerWatch : IDisposable
 
     /// <summary>
     /// Returns the server that has a database; null if there is none, or if a server is killed. Fails if both have it.
+    /// A database that only reserves the name does not count.
     /// </summary>
     public async Task<string?> FindAsync(string database)
     {
         // Each renaming makes a new version of the row. With the same version before and after the read of b, server a
         // had the name during that read.
-        var version = $"SELECT oid || ' ' || xmin FROM pg_database WHERE datname = '{database}'";
+        var version = $"""
+            SELECT oid || ' ' || xmin FROM pg_database WHERE datname = '{database}'
+              AND coalesce(shobj_description(oid, 'pg_database'), '') NOT LIKE 'Reserved by sampan shards%'
+            """;
         var starts = _starts;
         try
         {
