@@ -62,7 +62,7 @@ public sealed class CreationTests(Simulator simulator)
     });
 
     [Fact]
-    public Task The_first_command_ID_waits_for_a_member_that_has_never_answered() => simulator.RunAsync(world =>
+    public Task The_first_command_ID_needs_only_a_majority() => simulator.RunAsync(world =>
     {
         var cluster = Application.In(world);
         var (one, other, _) = (cluster.Add(), cluster.Add(), cluster.Add());
@@ -74,13 +74,7 @@ public sealed class CreationTests(Simulator simulator)
         cluster.Start(other);
         world.Repeat("use the group", () => one.Running is null ? "it starts" : Append(id: null));
 
-        Assert.Contains("member 3 does not answer", Append(new CommandId("a", TimeSpan.FromHours(1))));
-        Assert.Null(Append(id: null));
-        cluster.Start(cluster.Members[2]);
-        world.Pass(TimeSpan.FromSeconds(10));
-        cluster.Members[2].Kill();
-
-        world.Repeat("use an ID", () => Append(new CommandId("a", TimeSpan.FromHours(1))));
+        Assert.Null(Append(new CommandId("a", TimeSpan.FromHours(1))));
 
         string? Append(CommandId? id) => one.Call(async store => _ = id is null
             ? await store.Group<Journal>(1).ProposeAsync(new Journal.Append(1))

@@ -62,11 +62,13 @@ public sealed class TenantTests(Simulator simulator)
     public Task A_watch_outlasts_a_readmission_of_its_store() => simulator.RunAsync(world =>
     {
         var cluster = Found(world);
-        var (other, watching) = (cluster.Members[0], cluster.Members[2].Running!);
-        var seen = watching.Group<Journal>(Tenant).WatchAsync(state => state.Entries.Contains(7777))
+        var follower = cluster.Members.Last(member => !member.Running!.Group<Journal>(Tenant).Raft.Status.IsLeader);
+        var other = cluster.Members.First(member => member != follower);
+        var seen = follower.Running!.Group<Journal>(Tenant).WatchAsync(state => state.Entries.Contains(7777))
             .AnyAsync(has => has).AsTask();
 
-        world.Repeat("readmit", () => other.Call(store => store.Group<Journal>(Tenant).ReplaceMemberAsync(3, 3)));
+        world.Repeat("readmit", () => other.Call(
+            store => store.Group<Journal>(Tenant).ReplaceMemberAsync(follower.Id, follower.Id)));
         world.Repeat("write", () => other.Call(store => AppendAsync(store, 7777)));
 
         world.Await(() => seen.IsCompleted);

@@ -59,17 +59,15 @@ public sealed class ClientTests : IDisposable
     }
 
     [Fact]
-    public async Task A_client_logs_what_the_JSON_of_its_command_loses()
+    public async Task A_client_refuses_a_command_whose_JSON_loses_something()
     {
         await using var host = await StoreHost.StartAsync(_folder);
-        using var lines = new LogLines();
-        var services = new ServiceCollection().AddLogging(logging => logging.AddProvider(lines));
-        await using var provider = services.AddSampanClient(host.Address).BuildServiceProvider();
-        var counter = provider.GetRequiredService<SampanClient>().Group(2, Counter.NewCommands().Command<Pile>("pile"));
+        await using var client = new SampanClient(host.Address);
+        var counter = client.Group(2, Counter.NewCommands().Command<Pile>("pile"));
 
-        // The store does not know the command, so only the client can have written the warning.
-        await Assert.ThrowsAsync<RaftException>(() => counter.ProposeAsync(new Pile([])).AsTask());
-        Assert.Single(lines.All, line => line.Contains("Pile loses the order", StringComparison.Ordinal));
+        // The store does not know the command, so only the client can have found the loss.
+        var refusal = await Assert.ThrowsAsync<CommandException>(() => counter.ProposeAsync(new Pile([])).AsTask());
+        Assert.Contains("Pile loses the order", refusal.Message, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -23,6 +23,9 @@ public sealed class RemoteGroupTests : IDisposable
         await using var two = await StartAsync(2);
         var local = new LocalChannel(new GroupId(7), one.Host);
         var remote = new LocalChannel(new GroupId(7), two.Host);
+
+        // The only founder creates the group when the other store has answered.
+        await one.Host.WaitForReplicaAsync(new GroupId(7), CancellationToken.None);
         var status = local.Group.Status;
         while (!status.IsLeader)
         {
