@@ -49,11 +49,6 @@ internal static class Application
 
     private static MessageHandlerBuilder AddHandler(IServiceCollection services, Variant variant)
     {
-        if (variant == Variant.InboxCalls)
-        {
-            return services.AddOutbox<Bank>().AddMessageHandler<Payment, InboxCallsHandler>(variant.Payments);
-        }
-
         services.AddTransactions<Bank>();
         return variant == Variant.Serializable
             ? services.AddMessageHandler<Payment, SerializableHandler>(variant.Payments)
@@ -107,16 +102,5 @@ internal static class Application
             await bank.ReadAndChangeAsync(payment, stop);
             await outbox.SendAsync(Variant.Serializable.Receipts, new Receipt(payment.Number), $"{payment.Account}");
         }
-    }
-
-    private sealed class InboxCallsHandler(Bank bank) : IMessageHandler<Payment>
-    {
-        public Task HandleAsync(ReceivedMessage<Payment> message, CancellationToken stop) =>
-            message.Inbox.RunOnceAsync(bank, async () =>
-            {
-                var payment = message.Value;
-                await bank.ReadAndChangeAsync(payment, stop);
-                bank.Send(Variant.InboxCalls.Receipts, new Receipt(payment.Number), $"{payment.Account}");
-            });
     }
 }

@@ -30,8 +30,8 @@ try
 {
     using var servers = new Servers();
     await servers.StartAsync(program, stop.Token);
-    await CompareAsync(servers, Variant.Sampan, Variant.Wolverine, (Driver.Accounts, payments), (1, payments / 6));
-    await CompareAsync(servers, Variant.Serializable, Variant.InboxCalls, (1, payments / 12));
+    await CompareAsync(servers, [Variant.Sampan, Variant.Wolverine], (Driver.Accounts, payments), (1, payments / 6));
+    await CompareAsync(servers, [Variant.Serializable], (1, payments / 12));
 }
 catch (Exception failure)
 {
@@ -44,10 +44,12 @@ Console.WriteLine(string.Join('\n', [Measurement.Headings, .. Measurement.RowsOf
 Console.WriteLine("\nAll balances and receipts are exact. There was no dead letter and no alarm.");
 return 0;
 
-async Task CompareAsync(Servers servers, Variant one, Variant other, params (int Accounts, int Payments)[] workloads)
+async Task CompareAsync(Servers servers, Variant[] variants, params (int Accounts, int Payments)[] workloads)
 {
-    using Driver first = new(one, servers), second = new(other, servers);
-    foreach (var driver in (Driver[])[first, second])
+    using var first = new Driver(variants[0], servers);
+    using var second = variants.Length > 1 ? new Driver(variants[1], servers) : null;
+    Driver[] drivers = second is null ? [first] : [first, second];
+    foreach (var driver in drivers)
     {
         // The duplicates prove that the inbox is in use. The other payments let .NET optimize the code.
         await driver.StartAsync(stop.Token);
@@ -57,17 +59,19 @@ async Task CompareAsync(Servers servers, Variant one, Variant other, params (int
 
     foreach (var workload in workloads)
     {
-        for (var run = 0; run < 2 * runs; run++)
+        for (var run = 0; run < drivers.Length * runs; run++)
         {
-            var driver = run % 2 == 0 ? first : second;
+            var driver = drivers[run % drivers.Length];
             results.Add(await driver.RunAsync(workload.Payments, workload.Accounts, copies: 1, stop.Token));
             await Console.Error.WriteLineAsync(results[^1].ToString());
         }
     }
 
     // These checks find an effect or an alarm that followed the check of the last run.
-    await first.CheckAsync(stop.Token);
-    await second.CheckAsync(stop.Token);
+    foreach (var driver in drivers)
+    {
+        await driver.CheckAsync(stop.Token);
+    }
 }
 
 void Cancel(PosixSignalContext signal)

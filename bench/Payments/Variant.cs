@@ -9,9 +9,7 @@ internal sealed record Variant(string Name, string System, string Isolation)
 
     public static Variant Serializable { get; } = new("serializable", "Sampan", "Serializable");
 
-    public static Variant InboxCalls { get; } = new("calls", "Sampan's inbox calls", "Serializable");
-
-    public static IReadOnlyList<Variant> All { get; } = [Sampan, Wolverine, Serializable, InboxCalls];
+    public static IReadOnlyList<Variant> All { get; } = [Sampan, Wolverine, Serializable];
 
     public string Payments => $"{Name}-payments";
 

@@ -4,8 +4,6 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
-using Sampan.Base;
-using Sampan.Inbox;
 using Sampan.Messaging;
 using Sampan.Records;
 using Sampan.SqlTransactions;
@@ -25,13 +23,7 @@ public static class SampanMessageExtensions
     {
         // Otherwise, an application that only sends would notice a wrong setting at its first message.
         services.AddMessaging().AddOptions<MessageOptions>(nameof(QueueClient)).ValidateOnStart()
-            .Configure<IServiceProvider>((options, provider) =>
-            {
-                if (SampanSagaExtensions.DefaultsOf(provider).Has(DefaultCase.InvalidSenderSetting))
-                {
-                    ClientOf(provider);
-                }
-            });
+            .Configure<IServiceProvider>((_, provider) => ClientOf(provider));
         return services;
     }
 
@@ -68,13 +60,11 @@ public static class SampanMessageExtensions
             var (client, settings) = (ClientOf(provider), Complete(builder, provider));
             if (client.Json.TryGetTypeInfo(typeof(T), out var json))
             {
-                LossWarnings.ReportUnread(provider, client.Logger, $"a message of {settings.Topic}", json);
+                LossWarnings.RequireReadable($"a message of {settings.Topic}", json);
                 if (typeof(T).IsAbstract
                     && json is { Kind: JsonTypeInfoKind.Object, PolymorphismOptions: null, CreateObject: null })
                 {
-                    Mistakes.Report(
-                        provider,
-                        DefaultCase.AbstractMessageType,
+                    throw new InvalidOperationException(
                         $"JSON cannot create {typeof(T).Name} for its handler. Add [JsonDerivedType].");
                 }
             }
@@ -130,7 +120,6 @@ public static class SampanMessageExtensions
             .AddSingleton(provider => new MessageWriter(
                 provider.GetRequiredService<MessageFormat>(),
                 provider.GetRequiredService<CurrentTenant>(),
-                provider.GetRequiredService<InboxAttempts>(),
                 MessageFormat.BatchBytesOf(provider))
             {
                 Recorded = provider.GetService<RecordedMessages>(),

@@ -55,7 +55,7 @@ public static class SampanTransactionExtensions
                 provider => new ShardedSource(MapOf(provider)) { Dialect = options.Dialect })
             .AddScoped(scope => scope.GetRequiredService<SessionSlot>().RequireConnection());
 
-        Tenants.ITenantMap MapOf(IServiceProvider provider) => SampanOutboxExtensions.MapOf(provider, map);
+        Tenants.ITenantMap MapOf(IServiceProvider provider) => OutboxServices.MapOf(provider, map);
     }
 
     /// <summary>Adds the loop, the outbox and the cleanup of a database.</summary>

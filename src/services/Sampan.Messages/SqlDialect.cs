@@ -11,6 +11,8 @@ namespace Sampan;
 /// </summary>
 public sealed class SqlDialect
 {
+    private readonly bool _statesLock;
+
     /// <summary>PostgreSQL, for a connection that wraps the driver's.</summary>
     public static SqlDialect Postgres => BuiltInDialects.Postgres;
 
@@ -28,9 +30,10 @@ public sealed class SqlDialect
 
     /// <summary>
     /// Creates <c>sampan_outbox</c> unless it exists. Its columns are the texts <c>topic</c> and <c>message</c>, and
-    /// the primary key <c>id</c>, a generated 64-bit number that rises with each insert of any connection.
+    /// the primary key <c>id</c>, a generated 64-bit number that rises with each insert of any connection. If you
+    /// omit it, the database has only an inbox, and a transaction that sends a message or starts a saga throws.
     /// </summary>
-    public required string CreateOutboxSql { get; init; }
+    public string CreateOutboxSql { get; init; } = string.Empty;
 
     /// <summary>
     /// Inserts <c>@saga</c>, <c>@step</c>, <c>@state</c> and the current time into the inbox. If the key exists, it
@@ -46,9 +49,18 @@ public sealed class SqlDialect
 
     /// <summary>
     /// Waits for the exclusive lock that the 64-bit number <c>@key</c> names, and holds it until the transaction ends.
-    /// It keeps the messages of a key in order. Set it to null only if the database has one writer at a time.
+    /// It keeps the messages of a key in order. A dialect with an outbox must set it, and to null only if the database
+    /// has one writer at a time.
     /// </summary>
-    public required string? LockSql { get; init; }
+    public string? LockSql
+    {
+        get;
+        init
+        {
+            field = value;
+            _statesLock = true;
+        }
+    }
 
     /// <summary>
     /// Like <see cref="LockSql"/>, but it returns 1 or 0 at once. The instance that gets the lock sends the rows.
@@ -66,18 +78,10 @@ public sealed class SqlDialect
     public int KeyBytesMax { get; init; } = int.MaxValue;
 
     /// <summary>Whether the database lets one transaction write at a time.</summary>
-    internal bool HasOneWriter => LockSql is null;
+    internal bool HasOneWriter => _statesLock && LockSql is null;
 
-    /// <summary>The part for the inbox.</summary>
-    internal InboxDialect Inbox => field ??= new InboxDialect
-    {
-        CreateTableSql = CreateInboxSql,
-        InsertSql = InsertInboxSql,
-        NowSql = NowSql,
-        IsTableMissing = IsTableMissing,
-        IsConflict = IsConflict,
-        KeyBytesMax = KeyBytesMax,
-    };
+    /// <summary>Whether the dialect has the statements of the outbox.</summary>
+    internal bool HasOutbox => !string.IsNullOrEmpty(CreateOutboxSql);
 
     /// <summary>Returns the clause that limits a query.</summary>
     internal string Limit(int count) =>
@@ -87,11 +91,21 @@ public sealed class SqlDialect
     internal void Validate()
     {
         Require(nameof(CreateInboxSql), CreateInboxSql, "sampan_inbox");
-        Require(nameof(CreateOutboxSql), CreateOutboxSql, "sampan_outbox");
         Require(nameof(InsertInboxSql), InsertInboxSql, "@saga", "@step", "@state");
         Require(nameof(LimitSql), LimitSql, "@count");
         Require(nameof(LockSql), LockSql ?? "@key", "@key");
         Require(nameof(TryLockSql), TryLockSql ?? "@key", "@key");
+        if (!HasOutbox)
+        {
+            return;
+        }
+
+        Require(nameof(CreateOutboxSql), CreateOutboxSql, "sampan_outbox");
+        if (!_statesLock)
+        {
+            // The messages of a key would silently lose their order.
+            Require(nameof(LockSql), sql: null, "@key");
+        }
     }
 
     private static void Require(string property, string? sql, params string[] names)

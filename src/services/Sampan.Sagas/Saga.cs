@@ -1,6 +1,4 @@
 using Microsoft.Extensions.DependencyInjection;
-using Sampan.Base;
-using Sampan.Inbox;
 using Sampan.Records;
 using Sampan.Running;
 using Sampan.Transactional;
@@ -15,7 +13,6 @@ namespace Sampan;
 public sealed class Saga<T>
 {
     private readonly SagaContext _context;
-    private readonly IServiceProvider _services;
     private readonly SagaStarter _starter;
     private readonly SagaOrders<T> _orders;
     private readonly CurrentTransaction _transaction;
@@ -24,7 +21,6 @@ public sealed class Saga<T>
     {
         _context = context;
         _orders = orders;
-        _services = services;
         _transaction = services.GetRequiredService<CurrentTransaction>();
         _starter = new SagaStarter(context, host) { Tenants = services.GetRequiredService<CurrentTenant>() };
         Host = host;
@@ -45,7 +41,7 @@ public sealed class Saga<T>
     /// The cluster did not answer, or refused it. The saga can have started.
     /// </exception>
     public Task<SagaResult> RunAsync(T input, CancellationToken cancellation = default) =>
-        RunAsync(_orders.Describe(input), NoId(), cancellation);
+        RunAsync(_orders.Describe(input), id: null, cancellation);
 
     /// <summary>
     /// The same with an ID of the caller, such as the number of an order. If the ID is known, no other saga starts, and
@@ -67,7 +63,7 @@ public sealed class Saga<T>
     /// The cluster did not answer, or refused it. The saga can have started.
     /// </exception>
     public Task<SagaResult> StartAsync(T input, CancellationToken cancellation = default) =>
-        StartAsync(_orders.Describe(input), NoId(), cancellation);
+        StartAsync(_orders.Describe(input), id: null, cancellation);
 
     /// <summary>The same with an ID of the caller, such as the number of an order.</summary>
     /// <exception cref="ArgumentException">The ID is not allowed.</exception>
@@ -107,20 +103,6 @@ public sealed class Saga<T>
     {
         ArgumentException.ThrowIfNullOrWhiteSpace(reason);
         return SendAsync(_orders.Signal(id, step, reason), cancellation);
-    }
-
-    private string? NoId()
-    {
-        if (_transaction.Value is null && _services.GetRequiredService<InboxAttempts>().IsRunning)
-        {
-            Mistakes.Report(
-                _services,
-                DefaultCase.SagaWithoutIdInInbox,
-                $"The work of an inbox starts the saga {_orders.Name} without an ID, so each retry starts another "
-                + "one. Start it after the inbox call, with an ID such as the number of the order.");
-        }
-
-        return null;
     }
 
     private async Task<SagaResult> RunAsync(SagaRecord record, string? id, CancellationToken stop)

@@ -8,32 +8,23 @@ namespace Sampan;
 /// <summary>What a service answers to a saga. Endpoints return it as their result.</summary>
 public sealed class SagaAnswer : IResult
 {
-    private SagaAnswer(int status, string reason) => (Code, Reason) = (status, reason);
+    private SagaAnswer(int status, string reason)
+    {
+        Status = status;
+        Reason = reason;
+    }
 
     /// <summary>The call has taken effect, now or earlier.</summary>
     public static SagaAnswer Done { get; } = new(StatusCodes.Status200OK, string.Empty);
 
     /// <summary>The status of the HTTP answer.</summary>
-    public int Status
-    {
-        get
-        {
-            WasChecked = !IsDone;
-            return Code;
-        }
-    }
+    public int Status { get; }
 
     /// <summary>Why the call has no effect; empty if it is done.</summary>
     public string Reason { get; }
 
     /// <summary>Whether the call has taken effect.</summary>
-    internal bool IsDone => Code == StatusCodes.Status200OK;
-
-    /// <summary>The <see cref="Status"/> for this package, which does not count as a check.</summary>
-    internal int Code { get; }
-
-    /// <summary>Whether the application has seen that the call has no effect, and so may have acted on that.</summary>
-    internal bool WasChecked { get; private set; }
+    internal bool IsDone => Status == StatusCodes.Status200OK;
 
     /// <summary>Writes the result with the JSON options of the application; null if there is no result.</summary>
     internal Func<JsonSerializerOptions?, string>? WriteResult { get; private init; }
@@ -59,9 +50,6 @@ public sealed class SagaAnswer : IResult
     /// <summary>The call has taken effect, and this function returns the JSON of its result.</summary>
     internal static SagaAnswer DoneWithJson(Func<JsonSerializerOptions?, string> write) =>
         new(StatusCodes.Status200OK, string.Empty) { WriteResult = write };
-
-    /// <summary>Returns the answer that counts after two calls. Success does not hide an ignored refusal.</summary>
-    internal SagaAnswer After(SagaAnswer? earlier) => earlier is { IsDone: false, WasChecked: false } ? earlier : this;
 
     /// <summary>The request is not the call of a saga.</summary>
     internal static SagaAnswer Wrong(string reason) => new(StatusCodes.Status400BadRequest, reason);

@@ -36,8 +36,8 @@ public sealed partial class SagaBuilder<T>
     public TimeSpan? CallLimit { get; set; }
 
     /// <summary>
-    /// How long the cluster keeps the results. Until then, an ID cannot begin another saga. The default is one hour.
-    /// With the <see cref="EtcdClientOptions.Defaults"/> 0.3, it is one day for a saga whose caller has chosen the ID.
+    /// How long the cluster keeps the results. Until then, an ID cannot begin another saga. The default is one day
+    /// for a saga whose caller has chosen the ID, and one hour for the others.
     /// </summary>
     public TimeSpan KeepResults
     {
@@ -45,22 +45,8 @@ public sealed partial class SagaBuilder<T>
         set => ChosenKeepResults = value;
     }
 
-    /// <summary>
-    /// Whether a start throws an <see cref="ArgumentException"/> if the input's JSON would lack a property of a derived
-    /// class. Otherwise, the application logs a warning, and the steps get the properties of the declared type. If you
-    /// do not set this, such an input is refused with the <see cref="EtcdClientOptions.Defaults"/> 0.3.
-    /// </summary>
-    public bool RefusesPartialInput
-    {
-        get => ChosenRefusal ?? false;
-        set => ChosenRefusal = value;
-    }
-
     /// <summary><see cref="KeepResults"/>, if the application has set it.</summary>
     internal TimeSpan? ChosenKeepResults { get; private set; }
-
-    /// <summary><see cref="RefusesPartialInput"/>, if the application has set it.</summary>
-    internal bool? ChosenRefusal { get; private set; }
 
     /// <summary>
     /// A step that posts the input as JSON. The answer 200 means that it is done, and 422 that it is refused.

@@ -19,4 +19,7 @@ public sealed class SagaRefusedException : Exception
         : base(message, innerException)
     {
     }
+
+    /// <summary>Whether an inbox has refused the call, so that its transaction is known to have no effect.</summary>
+    internal bool IsOfInbox { get; init; }
 }

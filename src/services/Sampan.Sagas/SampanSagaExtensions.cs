@@ -1,16 +1,12 @@
-using System.Collections.Concurrent;
 using System.Diagnostics.CodeAnalysis;
 using System.Text.Json.Serialization.Metadata;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
-using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Http;
 using Microsoft.Extensions.Logging;
-using Sampan.Base;
-using Sampan.Inbox;
 using Sampan.Json;
 using Sampan.Records;
 using Sampan.Running;
@@ -113,12 +109,7 @@ public static class SampanSagaExtensions
     internal static void AddWorkContext(IServiceCollection services)
     {
         services.TryAddSingleton<CurrentTransaction>();
-        services.AddCurrentTenant().AddHttpContextAccessor().TryAddSingleton(provider => new InboxAttempts
-        {
-            Tenants = DefaultsOf(provider).Has(DefaultCase.MessageIdPerTenant)
-                ? provider.GetRequiredService<CurrentTenant>()
-                : null,
-        });
+        services.AddCurrentTenant().AddHttpContextAccessor();
         services.TryAddSingleton(provider =>
         {
             var requests = provider.GetRequiredService<IHttpContextAccessor>();
@@ -174,9 +165,6 @@ public static class SampanSagaExtensions
     internal static JsonTypeInfo<T> TypeOf<T>(IServiceProvider provider) =>
         ResultType.JsonOf<T>(ResultType.OptionsOf(provider));
 
-    /// <summary>Returns the selected defaults. A service that sagas only call can have no cluster.</summary>
-    internal static ReleaseDefaults DefaultsOf(IServiceProvider provider) => default;
-
     /// <summary>Returns the clock of the application.</summary>
     [SuppressMessage("ApiDesign", "RS0030", Justification = "Without a cluster, nothing else provides a clock.")]
     internal static TimeProvider TimeOf(IServiceProvider provider) =>
@@ -195,31 +183,14 @@ public static class SampanSagaExtensions
         provider.GetService<EtcdSharedSession>() ?? throw new InvalidOperationException(
             "Sagas need the connection to a cluster: call AddSampanServices or AddEtcdClient too.");
 
-    // Steps can be right with only the properties of a base class, but not with an empty object.
-    private static JsonTypeInfo<T> InputTypeOf<T>(string saga, SagaBuilder<T> builder, IServiceProvider provider)
-    {
-        var logger = provider.GetRequiredService<ILoggerFactory>().CreateLogger("Sampan.Sagas");
-        var refuses = builder.ChosenRefusal ?? DefaultsOf(provider).Has(DefaultCase.PartialSagaInput);
-        var reported = new ConcurrentDictionary<string, bool>(StringComparer.Ordinal);
-        var json = DerivedValues.Watch(TypeOf<T>(provider).Options, DerivedValues.FindLostProperty, (input, loss) =>
-        {
-            if (refuses || input.Properties.Count == 0)
-            {
-                throw new ArgumentException($"The input of the saga \"{saga}\" would lack {loss}", nameof(input));
-            }
-
-            if (reported.TryAdd(loss, value: true))
-            {
-                Running.Log.PartialInput(logger, saga, loss);
-            }
-        });
-        return ResultType.JsonOf<T>(json);
-    }
+    private static JsonTypeInfo<T> InputTypeOf<T>(string saga, IServiceProvider provider) => ResultType.JsonOf<T>(
+        DerivedValues.Watch(TypeOf<T>(provider).Options, DerivedValues.FindLostProperty, (input, loss) =>
+            throw new ArgumentException($"The input of the saga \"{saga}\" would lack {loss}", nameof(input))));
 
     private static SagaOrders<T> CreateOrders<T>(
         SagaDefinition definition, SagaBuilder<T> builder, IServiceProvider provider) => new(
         definition,
-        new SagaInput<T>(definition.Name, InputTypeOf(definition.Name, builder, provider), definition.HasCode),
+        new SagaInput<T>(definition.Name, InputTypeOf<T>(definition.Name, provider), definition.HasCode),
         builder.CreateSelection(provider),
         provider.GetRequiredService<CurrentTenant>(),
         TimeOf(provider));
@@ -237,18 +208,14 @@ public static class SampanSagaExtensions
                 FindLoss = input.FindLoss,
                 FindAdded = record => builder.FindAddedSteps(record, json),
                 Tenants = tenants,
-                DoubtsRefusedRetries = DefaultsOf(provider).Has(DefaultCase.RefusalAfterUnknownOutcome),
-                Attempts = provider.GetRequiredService<InboxAttempts>(),
             },
             definition.TimeLimit,
             definition.KeepResults,
             provider,
-            builder.ChosenKeepResults is null && DefaultsOf(provider).Has(DefaultCase.FinishedSagaId)
-                ? TimeSpan.FromDays(1)
-                : null);
+            builder.ChosenKeepResults is null ? TimeSpan.FromDays(1) : null);
         if (definition.HasCode)
         {
-            LossWarnings.ReportUnread(provider, context.Logger, $"the input of the saga {definition.Name}", json);
+            LossWarnings.RequireReadable($"the input of the saga {definition.Name}", json);
         }
 
         return new Saga<T>(context, host, orders, provider);

@@ -61,4 +61,28 @@ public static class SampanStepExtensions
                 "A KeyTransaction exists only in a class with [Transactional<KeyTransaction>], and in "
                 + "Transactions<KeyTransaction>.RunAsync."));
     }
+
+    /// <summary>
+    /// Returns an object whose transactions run in another store than that of <c>AddTransactions</c>. Their messages
+    /// go to the queue of that store's cluster. They cannot start or signal sagas.
+    /// </summary>
+    public static Transactions<KeyTransaction> WithStore(
+        this Transactions<KeyTransaction> transactions, KeyValueStore store)
+    {
+        ArgumentNullException.ThrowIfNull(transactions);
+        ArgumentNullException.ThrowIfNull(store);
+        return transactions.WithKeys(store, inboxPrefix: null);
+    }
+
+    /// <summary>
+    /// Returns an object whose inbox has another prefix than that of <c>AddTransactions</c>. A step, its confirmation
+    /// and its undo need the same prefix.
+    /// </summary>
+    public static Transactions<KeyTransaction> WithInboxPrefix(
+        this Transactions<KeyTransaction> transactions, string inboxPrefix)
+    {
+        ArgumentNullException.ThrowIfNull(transactions);
+        ArgumentException.ThrowIfNullOrEmpty(inboxPrefix);
+        return transactions.WithKeys(store: null, inboxPrefix);
+    }
 }

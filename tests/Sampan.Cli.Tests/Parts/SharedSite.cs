@@ -49,8 +49,12 @@ public sealed class SharedSite : IAsyncLifetime
         await File.WriteAllTextAsync($"{_folder}/reader.key", key.ExportPkcs8PrivateKeyPem());
 
         _service = BuildService();
-        _service.MapPost("/pay", (SagaCall call, Order order, SampanClient client) =>
-            call.RunOnceAsync(client.KeyValues(), async keys => keys.Add("paid", order.Amount)));
+        _service.MapPost("/pay", (SagaCall call, Order order, Transactions<KeyTransaction> transactions) =>
+            transactions.RunAsync(call, (KeyTransaction keys) =>
+            {
+                keys.Add("paid", order.Amount);
+                return Task.FromResult(SagaAnswer.Done);
+            }));
         await _service.StartAsync();
     }
 
@@ -112,6 +116,7 @@ public sealed class SharedSite : IAsyncLifetime
 
         var (services, limit) = (builder.Services.AddSingleton(this), TimeSpan.FromMinutes(5));
         services.AddSampanClient(client => (client.Addresses, client.RequestTimeout) = ([Endpoint], limit));
+        services.AddTransactions(provider => provider.GetRequiredService<SampanClient>().KeyValues());
         services.AddSampanQuotas(builder.Configuration.GetSection("Quotas"));
         services.AddSaga<Order>("order", saga => saga.Post("pay", "http://shop/pay").TimeLimit = limit);
         services.ConfigureMessageSender(producer => producer.MessageTimeoutMs = (int)limit.TotalMilliseconds);

@@ -277,12 +277,6 @@ internal static class ProjectTable
         {
             Namespace = Embedded, IsWeb = true, MayInject = true,
         },
-        new("Sagas.EntityFrameworkCore", ProjectKind.Async, ["Sagas"])
-        {
-            Namespace = Embedded,
-            Packages = ["Microsoft.EntityFrameworkCore.Relational"],
-            IsWeb = true,
-        },
         new(
             "Messages",
             ProjectKind.Async,
@@ -291,10 +285,7 @@ internal static class ProjectTable
         {
             Namespace = Embedded, Packages = ["Confluent.Kafka"], IsWeb = true, MayLock = true, MayInject = true,
         },
-        new(
-            "Messages.EntityFrameworkCore",
-            ProjectKind.Async,
-            ["Base", "EtcdClient", "Messages", "Sagas", "Sagas.EntityFrameworkCore"])
+        new("Messages.EntityFrameworkCore", ProjectKind.Async, ["Base", "EtcdClient", "Messages", "Sagas"])
         {
             Namespace = Embedded,
             Packages = ["Microsoft.EntityFrameworkCore.Relational"],

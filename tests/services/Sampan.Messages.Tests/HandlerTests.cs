@@ -169,7 +169,7 @@ public sealed class HandlerTests(SharedQueue queue) : IClassFixture<SharedQueue>
         await using var app = await StartAsync(queue, services =>
         {
             Add(services);
-            services.AddSingleton(_ => database).AddSaga<Order>(
+            AddDatabase(services, database).AddSaga<Order>(
                 "order", saga => saga.Step<SaveOrder>("save").Send(_topic, order => order.Customer));
         });
         var saga = app.Services.GetRequiredService<Saga<Order>>();
@@ -186,8 +186,8 @@ public sealed class HandlerTests(SharedQueue queue) : IClassFixture<SharedQueue>
     {
         await using var database = await OpenAsync();
         var committed = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        await using (var first = await StartAsync(queue, services => services.AddMessageSender()
-            .AddSingleton(committed).AddSingleton(database)
+        await using (var first = await StartAsync(queue, services => AddDatabase(services, database)
+            .AddSingleton(committed)
             .Configure<HostOptions>(host => host.ShutdownTimeout = _soon)
             .AddSaga<Order>(_topic, saga => saga.Step<SaveOrderAndHang>("save").Send(_topic))))
         {
@@ -198,7 +198,8 @@ public sealed class HandlerTests(SharedQueue queue) : IClassFixture<SharedQueue>
         await using var second = await StartAsync(queue, services =>
         {
             Add(services);
-            services.AddSingleton(database).AddSaga<Order>(_topic, saga => saga.Step<SaveOrder>("save").Send(_topic));
+            AddDatabase(services, database).AddSaga<Order>(
+                _topic, saga => saga.Step<SaveOrder>("save").Send(_topic));
         });
         Assert.Equal(new Order("ann", 1), (await second.HandledAsync(1))[0].Value);
         Assert.Equal(1L, await ExecuteAsync(database, "select count(*) from orders"));
@@ -218,15 +219,14 @@ public sealed class HandlerTests(SharedQueue queue) : IClassFixture<SharedQueue>
     }
 
     [Fact]
-    public async Task A_failed_message_that_is_too_large_to_copy_harms_no_other()
+    public async Task A_failed_message_that_is_too_large_to_copy_waits_and_harms_no_other_key()
     {
         await using var app = await StartAsync(queue, one => Add(one).RetryAfter(_soon), (message, _) =>
             message.Value.Number == 1 ? throw new IOException("no boxes") : Task.CompletedTask);
         await ProduceAsync($$"""{"customer": "{{new string('a', 2_000_000)}}", "number": 1}""");
-        await ProduceAsync("""{"customer": "ann", "number": 2}""");
+        await ProduceAsync("""{"customer": "ann", "number": 2}""", key: "bob");
         Assert.Equal(2, (await app.HandledAsync(1))[0].Value.Number);
-        var dead = (await queue.ReadAsync($"{_topic}.shop.dead", 1))[0];
-        Assert.Matches($"^Too large to copy from {_topic} .* no boxes$", HeaderOf(dead, "sampan-error"));
+        await app.Log.WhenAsync("raise its max.message.bytes").WaitAsync(Limit);
     }
 
     [Theory]
@@ -253,19 +253,6 @@ public sealed class HandlerTests(SharedQueue queue) : IClassFixture<SharedQueue>
     }
 
     [Fact]
-    public async Task The_inbox_runs_the_work_of_a_message_once_for_each_group()
-    {
-        await using var database = await OpenAsync();
-        foreach (var (id, receiver) in new[] { ("1", "a"), ("1", "a"), ("1", "b"), ("2", "a") })
-        {
-            await new ReceivedMessage<int>(0) { Id = id, Receiver = receiver }
-                .RunOnceAsync(database, _ => ExecuteAsync(database, "insert into orders values (1)"));
-        }
-
-        Assert.Equal(3L, await ExecuteAsync(database, "select count(*) from orders"));
-    }
-
-    [Fact]
     public async Task Mistakes_name_the_value_and_what_is_allowed()
     {
         await using var app = await StartAsync(queue, services => services.AddMessageSender());
@@ -286,11 +273,14 @@ public sealed class HandlerTests(SharedQueue queue) : IClassFixture<SharedQueue>
 
     private static async Task<SqliteConnection> OpenAsync()
     {
-        var database = new SqliteConnection("Data Source=:memory:");
+        var database = new SqliteConnection($"Data Source={Guid.NewGuid():N};Mode=Memory;Cache=Shared");
         await database.OpenAsync();
         await ExecuteAsync(database, "create table orders (number int)");
         return database;
     }
+
+    private static IServiceCollection AddDatabase(IServiceCollection services, SqliteConnection database) =>
+        services.AddTransactions(_ => new SqliteConnection(database.ConnectionString));
 
     private static async Task<object?> ExecuteAsync(SqliteConnection database, string sql)
     {
@@ -302,7 +292,9 @@ public sealed class HandlerTests(SharedQueue queue) : IClassFixture<SharedQueue>
     private MessageHandlerBuilder Add(IServiceCollection services) =>
         services.AddMessageHandler<Order, Handler>(_topic);
 
-    private async Task ProduceAsync(string? value, params Header[] headers)
+    private Task ProduceAsync(string? value, params Header[] headers) => ProduceAsync(value, "ann", headers);
+
+    private async Task ProduceAsync(string? value, string key, params Header[] headers)
     {
         using var producer = new ProducerBuilder<string, string?>(new ProducerConfig
         {
@@ -310,30 +302,28 @@ public sealed class HandlerTests(SharedQueue queue) : IClassFixture<SharedQueue>
             CompressionType = CompressionType.Lz4,
             MessageMaxBytes = 4 << 20,
         }).Build();
-        await producer.ProduceAsync(_topic, new() { Key = "ann", Value = value, Headers = [.. headers] });
+        await producer.ProduceAsync(_topic, new() { Key = key, Value = value, Headers = [.. headers] });
     }
 
     // The cluster never learns the result of the step, as if the process had crashed after the commit.
-    private sealed class SaveOrderAndHang(SqliteConnection database, TaskCompletionSource committed) : ISagaStep<Order>
+    private sealed class SaveOrderAndHang(Transactions<SqliteConnection> transactions, TaskCompletionSource committed)
+        : ISagaStep<Order>
     {
         public async Task<SagaAnswer> RunAsync(Order input, SagaCall call, CancellationToken stop)
         {
-            await new SaveOrder(database).RunAsync(input, call, stop);
+            await transactions.RunAsync(call, (SaveOrder step) => step.RunAsync(input, call, stop), stop);
             committed.TrySetResult();
             return await new TaskCompletionSource<SagaAnswer>().Task.WaitAsync(stop);
         }
     }
 
+    [Transactional<SqliteConnection>]
     private sealed class SaveOrder(SqliteConnection database) : ISagaStep<Order>
     {
-        public Task<SagaAnswer> RunAsync(Order input, SagaCall call, CancellationToken stop) =>
-            call.RunOnceAsync(database, async _ =>
-            {
-                await ExecuteAsync(database, "insert into orders values (1)");
-                if (input.Number == 0)
-                {
-                    throw new SagaRefusedException("The order is empty.");
-                }
-            });
+        public async Task<SagaAnswer> RunAsync(Order input, SagaCall call, CancellationToken stop)
+        {
+            await ExecuteAsync(database, "insert into orders values (1)");
+            return input.Number == 0 ? SagaAnswer.Refused("The order is empty.") : SagaAnswer.Done;
+        }
     }
 }

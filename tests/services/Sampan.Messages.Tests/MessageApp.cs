@@ -21,8 +21,7 @@ internal sealed class MessageApp : IAsyncDisposable
         SharedQueue queue,
         Action<IServiceCollection> add,
         Func<ReceivedMessage<Order>, CancellationToken, Task>? handle,
-        (string Root, string? Prefix)? environment,
-        string? defaults)
+        (string Root, string? Prefix)? environment)
     {
         _handle = handle ?? ((_, _) => Task.CompletedTask);
         var builder = Host.CreateEmptyApplicationBuilder(settings: null);
@@ -46,10 +45,9 @@ internal sealed class MessageApp : IAsyncDisposable
         SharedQueue queue,
         Action<IServiceCollection> add,
         Func<ReceivedMessage<Order>, CancellationToken, Task>? handle = null,
-        (string Root, string? Prefix)? environment = null,
-        string? defaults = null)
+        (string Root, string? Prefix)? environment = null)
     {
-        var app = new MessageApp(queue, add, handle, environment, defaults);
+        var app = new MessageApp(queue, add, handle, environment);
         try
         {
             await app._host.StartAsync();

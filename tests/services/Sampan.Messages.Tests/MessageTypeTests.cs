@@ -70,17 +70,6 @@ public sealed class MessageTypeTests(SharedQueue queue) : IClassFixture<SharedQu
     }
 
     [Fact]
-    public async Task The_only_handler_gets_all_messages_and_warns_once_of_another_name()
-    {
-        await using var app = await StartAsync(queue, services => Add<Paid>(services));
-
-        await SendAsync(app, new Shipped(1), new Shipped(2), new { Order = 3 }, new Paid(4));
-
-        await Poll.UntilAsync(() => _handled.Count == 4);
-        Assert.Single(app.Log.All, line => line.Contains("are read as", StringComparison.Ordinal));
-    }
-
-    [Fact]
     public async Task Handlers_of_one_group_cannot_have_different_settings()
     {
         var refusal = await Assert.ThrowsAsync<InvalidOperationException>(() => StartAsync(

@@ -2,31 +2,49 @@ using System.Text;
 using System.Text.Json;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.Diagnostics;
+using Microsoft.EntityFrameworkCore.Infrastructure;
+using Microsoft.EntityFrameworkCore.Storage;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
+using Sampan.Messages.Tests.Fixture;
 using Sampan.Messaging;
-using Sampan.Sagas.EntityFrameworkCore.Tests.Fixture;
 
 namespace Sampan.Messages.Tests;
 
 /// <summary>An application with an outbox that is not started, so that its rows stay in the table.</summary>
 internal static class OutboxApp
 {
-    public static ServiceProvider Create(SharedQueue queue, Bank bank, string? defaults = null) => Add(queue, defaults)
+    public static ServiceProvider Create(SharedQueue queue, Bank bank) => Add(queue)
         .AddDbContextPool<BankContext>(options => Configure(options, bank)).BuildServiceProvider();
 
-    public static IServiceCollection Add(SharedQueue queue, string? defaults = null) => new ServiceCollection()
+    public static IServiceCollection Add(SharedQueue queue) => new ServiceCollection()
         .AddSingleton<IConfiguration>(new ConfigurationManager { ["SampanServices:Kafka"] = queue.Server.KafkaAddress })
         .AddLogging().AddEtcdClient(queue.Server.Endpoint)
-        .AddOutbox<BankContext>();
+        .AddTransactions<BankContext>();
 
     public static void Configure(DbContextOptionsBuilder options, Bank bank) => bank.Configure(options, retries: false)
         .ConfigureWarnings(warnings => warnings.Ignore(CoreEventId.ManyServiceProvidersCreatedWarning));
 
-    public static Task<int> SaveAsync(this BankContext context, string text, string key = "ann")
+    public static Task SendAsync(this BankContext context, string text, string key = "ann") =>
+        context.SendAsync("orders", [(key, text)]);
+
+    /// <summary>Sends with the <see cref="MessageOutbox"/>, in the context's transaction or in a new one.</summary>
+    public static async Task SendAsync(this BankContext context, string topic, (string Key, string Text)[] messages)
     {
-        context.Send(text, key);
-        return context.SaveChangesAsync();
+        await using var own = context.Database.CurrentTransaction is null
+            ? await context.Database.BeginTransactionAsync()
+            : null;
+        var transaction = context.Database.CurrentTransaction!.GetDbTransaction();
+        var outbox = context.GetService<MessageOutbox>();
+        foreach (var (key, text) in messages)
+        {
+            await outbox.SendAsync(transaction, topic, text, key, new() { IsRaw = true }, default);
+        }
+
+        if (own is not null)
+        {
+            await own.CommitAsync();
+        }
     }
 
     public static async Task UseAsync(this ServiceProvider app, Func<BankContext, Task> work)
@@ -34,9 +52,6 @@ internal static class OutboxApp
         await using var scope = app.CreateAsyncScope();
         await work(scope.ServiceProvider.GetRequiredService<BankContext>());
     }
-
-    public static void Send(this DbContext context, string text, string key = "ann") =>
-        context.Send("orders", text, key, new() { IsRaw = true });
 
     /// <summary>Returns the committed messages, and deletes them.</summary>
     public static async Task<List<(string Id, string Text)>> TakeAsync(Bank bank)

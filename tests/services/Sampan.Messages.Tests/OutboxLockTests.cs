@@ -1,7 +1,7 @@
 using System.Data;
 using Microsoft.EntityFrameworkCore;
+using Sampan.Messages.Tests.Fixture;
 using Sampan.Outbox;
-using Sampan.Sagas.EntityFrameworkCore.Tests.Fixture;
 using Sampan.TestSupport;
 using Sampan.TestSupport.Levels;
 
@@ -23,10 +23,10 @@ public sealed class OutboxLockTests(Databases databases, SharedQueue queue) : IC
         {
             await using var first = await one.Database.BeginTransactionAsync(IsolationLevel.Serializable);
             await using var second = await other.Database.BeginTransactionAsync(IsolationLevel.Serializable);
-            await SaveKeysAsync(one, "orders", 0, 64);
-            await SaveKeysAsync(other, "orders", 64, 60);
-            await SaveKeysAsync(one, "prices", 0, 872);
-            await SaveKeysAsync(other, "orders", 124, 4);
+            await SendKeysAsync(one, "orders", 0, 64);
+            await SendKeysAsync(other, "orders", 64, 60);
+            await SendKeysAsync(one, "prices", 0, 872);
+            await SendKeysAsync(other, "orders", 124, 4);
             await second.CommitAsync();
             await first.CommitAsync();
         }));
@@ -45,32 +45,16 @@ public sealed class OutboxLockTests(Databases databases, SharedQueue queue) : IC
             await app.UseAsync(async context =>
             {
                 await using var transaction = await context.Database.BeginTransactionAsync();
-                await SaveKeysAsync(context, "orders", 0, first);
-                var saving = app.UseAsync(other => SaveKeysAsync(other, "orders", 0, second));
+                await SendKeysAsync(context, "orders", 0, first);
+                var saving = app.UseAsync(other => SendKeysAsync(other, "orders", 0, second));
                 await bank.UntilOneWaitsAsync();
-                await SaveKeysAsync(context, "orders", 100, 100);
+                await SendKeysAsync(context, "orders", 100, 100);
                 await transaction.CommitAsync();
                 await saving;
             });
         }
 
         Assert.Equal(504, (await OutboxApp.TakeAsync(bank)).Count);
-    }
-
-    [PostgresFact]
-    public async Task A_key_waits_for_the_lock_of_the_previous_release()
-    {
-        var bank = await databases.CreateAsync(Access.PostgresContext);
-        await using var app = OutboxApp.Create(queue, bank);
-        await using var earlier = bank.CreateContext();
-        await using var transaction = await earlier.Database.BeginTransactionAsync();
-        await earlier.Database.ExecuteSqlRawAsync("select pg_advisory_xact_lock(1398893936, 352)"); // orders/ann
-
-        var saving = app.UseAsync(context => context.SaveAsync("later"));
-
-        await bank.UntilOneWaitsAsync();
-        await transaction.CommitAsync();
-        await saving;
     }
 
     [PostgresFact]
@@ -85,7 +69,7 @@ public sealed class OutboxLockTests(Databases databases, SharedQueue queue) : IC
             {
                 await context.Database.OpenConnectionAsync();
                 await context.Database.ExecuteSqlAsync($"select set_config('search_path', {path}, false)");
-                await context.SaveAsync(path);
+                await context.SendAsync(path);
             });
         }
 
@@ -107,11 +91,11 @@ public sealed class OutboxLockTests(Databases databases, SharedQueue queue) : IC
         Task ImportAsync(int first) => app.UseAsync(async context =>
         {
             await using var transaction = await context.Database.BeginTransactionAsync();
-            await SaveKeysAsync(context, "orders", first, 60);
+            await SendKeysAsync(context, "orders", first, 60);
             await meeting.JoinAsync();
             for (var key = 60; key < 100; key++)
             {
-                await SaveKeysAsync(context, "orders", first + key, 1);
+                await SendKeysAsync(context, "orders", first + key, 1);
             }
 
             await transaction.CommitAsync();
@@ -120,7 +104,7 @@ public sealed class OutboxLockTests(Databases databases, SharedQueue queue) : IC
 
     [Theory]
     [OnDatabases(Only = "MariaDbContext")]
-    public async Task The_lock_of_the_relay_has_the_name_that_earlier_releases_compute(Access access)
+    public async Task The_lock_of_the_relay_has_the_name_that_all_versions_share(Access access)
     {
         var bank = await databases.CreateAsync(access);
         await using var connection = bank.Connect();
@@ -137,23 +121,21 @@ public sealed class OutboxLockTests(Databases databases, SharedQueue queue) : IC
     {
         var bank = await databases.CreateAsync(access);
         await using var writer = OutboxApp.Create(queue, bank);
-        await writer.UseAsync(context => context.SaveAsync("waiting"));
+        await writer.UseAsync(context => context.SendAsync("waiting"));
         var frozen = bank.Connect();
         await frozen.OpenAsync();
         var transaction = access == Access.PostgresContext ? await frozen.BeginTransactionAsync() : null;
         var sql = new Sql(frozen, transaction, default);
         Assert.True(await new RelayLock(BuiltInDialects.Of(frozen)).TryAcquireAsync(sql));
 
-        await using var other = await MessageApp.StartAsync(queue, services => services.AddOutbox(_ => bank.Connect()));
+        await using var other = await MessageApp.StartAsync(
+            queue, services => services.AddTransactions(_ => bank.Connect()));
 
         await Poll.UntilAsync(async () => await bank.ReadAsync("select 1 from sampan_outbox") is null);
         await Assert.ThrowsAnyAsync<Exception>(() => sql.ExecuteAsync("select 1"));
         await frozen.DisposeAsync();
     }
 
-    private static Task<int> SaveKeysAsync(BankContext context, string topic, int first, int count)
-    {
-        Enumerable.Range(first, count).ToList().ForEach(number => context.Send(topic, number, key: $"{number}"));
-        return context.SaveChangesAsync();
-    }
+    private static Task SendKeysAsync(BankContext context, string topic, int first, int count) =>
+        context.SendAsync(topic, [.. Enumerable.Range(first, count).Select(number => ($"{number}", "paid"))]);
 }

@@ -1,8 +1,8 @@
 using Microsoft.EntityFrameworkCore;
 using Microsoft.Extensions.DependencyInjection;
 using MySqlConnector;
+using Sampan.Messages.Tests.Fixture;
 using Sampan.Outbox;
-using Sampan.Sagas.EntityFrameworkCore.Tests.Fixture;
 using Sampan.TestSupport;
 
 namespace Sampan.Messages.Tests;
@@ -24,7 +24,7 @@ public sealed class OutboxMySqlTests(Databases databases, SharedQueue queue) : I
     {
         var bank = await databases.CreateAsync(access);
         await OutboxApp.TakeAsync(bank);
-        await using var app = OutboxApp.Create(queue, bank, "0.3");
+        await using var app = OutboxApp.Create(queue, bank);
 
         // The second round finds the rows of its keys.
         for (var round = 0; round < 2; round++)
@@ -35,7 +35,7 @@ public sealed class OutboxMySqlTests(Databases databases, SharedQueue queue) : I
                 await BeginAsync(other);
                 for (var key = 0; key < keys; key++)
                 {
-                    await (key % 2 == 0 ? one : other).SaveAsync("paid", $"{key}");
+                    await (key % 2 == 0 ? one : other).SendAsync("paid", $"{key}");
                 }
 
                 await other.Database.CommitTransactionAsync();
@@ -47,34 +47,54 @@ public sealed class OutboxMySqlTests(Databases databases, SharedQueue queue) : I
     }
 
     [Theory]
-    [OnDatabases("0.2", "0.3", true, Only = Both)]
-    [OnDatabases("0.3", "0.2", true, Only = Both)]
-    [OnDatabases("0.3", "0.3", true, Only = Both)]
-    [OnDatabases("0.2", "0.2", false, Only = Both)]
-    [OnDatabases("0.2", "0.3", false, Only = Both)]
-    [OnDatabases("0.3", "0.3", false, Only = Both)]
-    public async Task A_key_waits_for_either_kind_of_lock_also_in_new_tables(
-        Access access, string first, string second, bool exist)
+    [OnDatabases(true, Only = Both)]
+    [OnDatabases(false, Only = Both)]
+    public async Task A_key_waits_for_its_lock_also_in_new_tables(Access access, bool exist)
     {
         var bank = await databases.CreateAsync(access);
         await (exist ? OutboxApp.TakeAsync(bank) : Task.CompletedTask);
-        await using var holder = OutboxApp.Create(queue, bank, first);
-        await using var waiter = OutboxApp.Create(queue, bank, second);
+        await using var app = OutboxApp.Create(queue, bank);
 
-        await holder.UseAsync(one => waiter.UseAsync(async other =>
+        await app.UseAsync(one => app.UseAsync(async other =>
         {
             await BeginAsync(one);
             await BeginAsync(other);
-            await one.SaveAsync("first");
-            var failure = await Assert.ThrowsAsync<MySqlException>(() => other.SaveAsync("second"));
+            await one.SendAsync("first");
+            var failure = await Assert.ThrowsAsync<MySqlException>(() => other.SendAsync("second"));
             Assert.Equal(MySqlErrorCode.LockWaitTimeout, failure.ErrorCode);
-            await one.SaveAsync("again");
+            await one.SendAsync("again");
             await one.Database.CommitTransactionAsync();
-            await other.SaveChangesAsync();
+            await other.SendAsync("second");
             await other.Database.CommitTransactionAsync();
         }));
 
         Assert.Equal(["first", "again", "second"], (await OutboxApp.TakeAsync(bank)).Select(one => one.Text));
+    }
+
+    [Theory]
+    [OnDatabases(true, Only = Both)]
+    [OnDatabases(false, Only = Both)]
+    public async Task A_key_keeps_its_order_beside_the_bucket_lock_of_0_4(Access access, bool isEarlierFirst)
+    {
+        // Without Defaults, version 0.4 locks the key ann of the topic orders with this statement.
+        const string Earlier = "insert into sampan_outbox_keys values (352) on duplicate key update bucket = bucket";
+        var bank = await databases.CreateAsync(access);
+        await OutboxApp.TakeAsync(bank);
+        await using var app = OutboxApp.Create(queue, bank);
+
+        await app.UseAsync(one => app.UseAsync(async other =>
+        {
+            await BeginAsync(one);
+            await BeginAsync(other);
+            await LockAsync(one, isEarlierFirst);
+            var failure = await Assert.ThrowsAsync<MySqlException>(() => LockAsync(other, !isEarlierFirst));
+            Assert.Equal(MySqlErrorCode.LockWaitTimeout, failure.ErrorCode);
+            await one.Database.CommitTransactionAsync();
+            await LockAsync(other, !isEarlierFirst);
+        }));
+
+        static Task LockAsync(BankContext context, bool isEarlier) =>
+            isEarlier ? context.Database.ExecuteSqlRawAsync(Earlier) : context.SendAsync("paid");
     }
 
     [Theory]
@@ -86,7 +106,7 @@ public sealed class OutboxMySqlTests(Databases databases, SharedQueue queue) : I
         await OutboxApp.TakeAsync(bank);
         await bank.ExecuteAsync(
             $"insert into sampan_outbox_keys values ({string.Join("),(", Enumerable.Range(2001, keys))})");
-        await using var app = OutboxApp.Create(queue, bank, "0.3");
+        await using var app = OutboxApp.Create(queue, bank);
         await using var holder = bank.CreateContext();
         await BeginAsync(holder);
         await holder.Database.ExecuteSqlRawAsync("select 1 from sampan_outbox_keys where bucket = 3000 for update");
@@ -98,15 +118,13 @@ public sealed class OutboxMySqlTests(Databases databases, SharedQueue queue) : I
     }
 
     [Theory]
-    [OnDatabases("0.2", Only = Both)]
-    [OnDatabases("0.3", Only = Both)]
-    public async Task Concurrent_first_messages_create_the_tables(
-        Access access, string defaults)
+    [OnDatabases(Only = Both)]
+    public async Task Concurrent_first_messages_create_the_tables(Access access)
     {
         var bank = await databases.CreateAsync(access);
-        await using var app = OutboxApp.Create(queue, bank, defaults);
+        await using var app = OutboxApp.Create(queue, bank);
 
-        await Task.WhenAll(Enumerable.Range(0, 8).Select(key => app.UseAsync(one => one.SaveAsync("paid", $"{key}"))));
+        await Task.WhenAll(Enumerable.Range(0, 8).Select(key => app.UseAsync(one => one.SendAsync("paid", $"{key}"))));
 
         Assert.Equal(8, (await OutboxApp.TakeAsync(bank)).Count);
     }

@@ -1,10 +1,9 @@
 using Microsoft.EntityFrameworkCore;
-using Microsoft.EntityFrameworkCore.ChangeTracking;
 using Microsoft.EntityFrameworkCore.Infrastructure;
 using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Options;
+using Microsoft.Extensions.DependencyInjection.Extensions;
+using Sampan.Messages.Tests.Fixture;
 using Sampan.Outbox;
-using Sampan.Sagas.EntityFrameworkCore.Tests.Fixture;
 using Sampan.TestSupport.Levels;
 
 namespace Sampan.Messages.Tests;
@@ -19,29 +18,13 @@ public sealed class OutboxSetupTests(Databases databases, SharedQueue queue) : I
     {
         var bank = await databases.CreateAsync(Access.SqliteContext);
         var services = OutboxApp.Add(queue).AddDbContext<BankContext>(options => options.UseNpgsql());
-        services.Remove(services.Single(one => one.ServiceType == typeof(IDbContextOptionsConfiguration<BankContext>)));
+        services.RemoveAll<IDbContextOptionsConfiguration<BankContext>>();
         await using var app = services.AddDbContext<BankContext>(options => OutboxApp.Configure(options, bank))
             .BuildServiceProvider();
 
-        await app.UseAsync(context => context.SaveAsync("paid"));
+        await app.UseAsync(context => context.SendAsync("paid"));
 
         Assert.Single(await OutboxApp.TakeAsync(bank));
-    }
-
-    [Fact]
-    public async Task A_change_tracker_that_ignores_messages_stops_the_start()
-    {
-        var bank = await databases.CreateAsync(Access.SqliteContext);
-        await using var other = bank.CreateContext();
-        await using var deaf = OutboxApp.Add(queue).AddScoped(_ => bank.CreateContext()).AddOutbox<DeafContext>()
-            .AddSingleton(other.ChangeTracker).AddDbContext<DeafContext>(options => OutboxApp.Configure(options, bank))
-            .BuildServiceProvider();
-        await using var plain = OutboxApp.Add(queue, "0.3").AddScoped(_ => bank.CreateContext()).BuildServiceProvider();
-
-        Assert.Contains("EF Core 10", Assert.Throws<NotSupportedException>(() => Start(deaf)).Message);
-        Assert.Contains("no outbox", Assert.Throws<InvalidOperationException>(() => Start(plain)).Message);
-
-        static void Start(IServiceProvider app) => app.GetRequiredService<IStartupValidator>().Validate();
     }
 
     [Fact]
@@ -51,14 +34,14 @@ public sealed class OutboxSetupTests(Databases databases, SharedQueue queue) : I
         await using var app = OutboxApp.Add(queue)
             .AddDbContext<BankContext>(options => OutboxApp.Configure(options, own.Value ?? bank))
             .BuildServiceProvider();
-        await app.UseAsync(context => context.SaveAsync("before"));
+        await app.UseAsync(context => context.SendAsync("before"));
 
         bank = await databases.CreateAsync(Access.SqliteContext);
-        await app.UseAsync(context => context.SaveAsync("after"));
+        await app.UseAsync(context => context.SendAsync("after"));
         Assert.Single(await OutboxApp.TakeAsync(bank));
 
         own.Value = await databases.CreateAsync(Access.SqliteContext);
-        await Assert.ThrowsAsync<InvalidOperationException>(() => app.UseAsync(context => context.SaveAsync("lost")));
+        await Assert.ThrowsAsync<InvalidOperationException>(() => app.UseAsync(context => context.SendAsync("lost")));
     }
 
     [PostgresFact]
@@ -69,11 +52,11 @@ public sealed class OutboxSetupTests(Databases databases, SharedQueue queue) : I
         var limited = bank.With("Options=-c role=clerk");
         await using var app = OutboxApp.Create(queue, limited);
         var refusal = await Assert.ThrowsAsync<InvalidOperationException>(
-            () => app.UseAsync(context => context.SaveAsync("refused")));
+            () => app.UseAsync(context => context.SendAsync("refused")));
 
         await bank.ExecuteAsync(refusal.Message.Split("run: ")[1].Replace("USER", "clerk", StringComparison.Ordinal));
 
-        await app.UseAsync(context => context.SaveAsync("paid"));
+        await app.UseAsync(context => context.SendAsync("paid"));
         await using var connection = limited.Connect();
         await connection.OpenAsync();
         var time = TimeProvider.System;
@@ -94,10 +77,5 @@ public sealed class OutboxSetupTests(Databases databases, SharedQueue queue) : I
 
         // An error would have aborted the transaction.
         Assert.Equal(1, await table.Sql.ReadNumberAsync("select 1"));
-    }
-
-    private sealed class DeafContext(DbContextOptions<DeafContext> options, ChangeTracker other) : DbContext(options)
-    {
-        public override ChangeTracker ChangeTracker => other;
     }
 }

@@ -1,8 +1,7 @@
 using System.Text;
-using Microsoft.EntityFrameworkCore;
-using Microsoft.EntityFrameworkCore.Diagnostics;
 using Microsoft.Extensions.DependencyInjection;
-using Sampan.Sagas.EntityFrameworkCore.Tests.Fixture;
+using Sampan.Messages.Tests.Fixture;
+using Sampan.Messages.Tests.Transactional;
 using static Sampan.Messages.Tests.MessageApp;
 
 namespace Sampan.Messages.Tests;
@@ -73,80 +72,37 @@ public sealed class OutboxTests(Databases databases, SharedQueue queue) : IClass
         Assert.Distinct((await queue.ReadAsync(_topic, Outbox.OutboxTable.RowsMax + 1)).Select(one => one.Value));
     }
 
-    [Fact]
-    public async Task Unsaved_messages_behave_like_added_entities()
+    [Theory]
+    [OnDatabases]
+    public async Task The_rows_that_0_4_has_stored_are_sent(Access access)
     {
-        var bank = await databases.CreateAsync(Access.SqliteContext);
+        // DbContext.Send has written this row, for the value 30 and the key ann.
+        var row = $$"""
+            {"format":1,"topic":"{{_topic}}","id":"17","key":"ann","value":"MzA=","headers":{"a":"b"},"delay":null}
+            """;
+        var bank = await databases.CreateAsync(access);
+        await OutboxApp.TakeAsync(bank);
+        await bank.ExecuteAsync($"insert into sampan_outbox (topic, message) values ('{_topic}', '{row}')");
+
         await using var app = await StartAsync(queue, services => AddOutbox(services, bank));
-        await UseAsync(app, context => SendAsync(context, "never saved", save: false));
-        await UseAsync(app, async context =>
-        {
-            await SendAsync(context, "alone");
-            var twin = context.Add(new Account { Owner = "ann" });
-            await Assert.ThrowsAsync<DbUpdateException>(() => SendAsync(context, "after a repair"));
-            twin.State = EntityState.Detached;
-            context.Add(new Account { Owner = "bob" });
-            await context.SaveChangesAsync();
 
-            twin = context.Add(new Account { Owner = "ann" });
-            await Assert.ThrowsAsync<DbUpdateException>(() => SendAsync(context, "cleared"));
-            context.ChangeTracker.Clear();
-            twin.Entity.Owner = "eve";
-            context.Add(twin.Entity);
-            await SendAsync(context, "synchronous", save: false);
-            context.SaveChanges();
-
-            context.Update(new Account { Owner = "missing", Balance = 1 });
-            await Assert.ThrowsAsync<DbUpdateConcurrencyException>(() => SendAsync(context, "in a conflict"));
-            await (await context.Database.BeginTransactionAsync()).CommitAsync();
-        });
-        await UseAsync(app, async context =>
-        {
-            await SendAsync(context, "cleared without an entity", save: false);
-            Assert.True(context.ChangeTracker.HasChanges());
-            context.ChangeTracker.Clear();
-
-            // This is how ExecuteInTransactionAsync retries.
-            await SendAsync(context, "retried", save: false);
-            foreach (var commits in (bool[])[false, true])
-            {
-                await using var transaction = await context.Database.BeginTransactionAsync();
-                await context.SaveChangesAsync(acceptAllChangesOnSuccess: false);
-                await (commits ? transaction.CommitAsync() : transaction.RollbackAsync());
-            }
-
-            context.ChangeTracker.AcceptAllChanges();
-            Assert.False(context.ChangeTracker.HasChanges());
-            context.SavedChanges += SaveAgain;
-            await SendAsync(context, "with an audit");
-
-            void SaveAgain(object? sender, SavedChangesEventArgs saved)
-            {
-                context.SavedChanges -= SaveAgain;
-                context.SaveChanges();
-            }
-        });
-        await UseAsync(app, context => SendAsync(context, "last"));
-
-        Assert.Equal(
-            ["alone", "after a repair", "synchronous", "retried", "with an audit", "last"],
-            (await queue.ReadAsync(_topic, 6)).Select(message => message.Value));
+        var sent = Assert.Single(await queue.ReadAsync(_topic, 1));
+        Assert.Equal(("ann", "30"), (sent.Key, sent.Value));
+        Assert.Equal("17", Encoding.UTF8.GetString(sent.Headers.GetLastBytes("sampan-id")));
     }
 
     [Fact]
-    public async Task A_change_is_rolled_back_if_its_message_cannot_be_stored()
+    public async Task A_message_that_would_never_be_sent_is_refused()
     {
         var bank = await databases.CreateAsync(Access.SqliteContext);
         await bank.ExecuteAsync("create table sampan_outbox (id integer primary key, topic text, other text)");
-        await using var app = await StartAsync(queue, services => AddOutbox(services, bank));
-        await UseAsync(app, async context =>
+        await using var app = await StartAsync(
+            queue, services => AddOutbox(services, bank).AddSingleton(new Scripted.Script()));
+        await Assert.ThrowsAnyAsync<Exception>(() => TestedBank.RequestAsync(app.Services, bank, async one =>
         {
-            (await context.Accounts.SingleAsync()).Balance = 0;
-            await Assert.ThrowsAnyAsync<Exception>(() => SendAsync(context, "paid"));
-            await using var own = await context.Database.BeginTransactionAsync();
-            await Assert.ThrowsAnyAsync<Exception>(() => context.SaveChangesAsync());
-            await own.CommitAsync();
-        });
+            await one.WriteAsync(0);
+            await one.SendAsync("paid");
+        }));
         Assert.Equal("100", await bank.ReadBalanceAsync());
 
         await using var foreign = (await databases.CreateAsync(Access.SqliteContext)).Connect();
@@ -177,65 +133,25 @@ public sealed class OutboxTests(Databases databases, SharedQueue queue) : IClass
         var dead = Assert.Single(await queue.ReadAsync($"{_topic}-in.shop.dead", 1));
         Assert.EndsWith("empty", Encoding.UTF8.GetString(dead.Headers.GetLastBytes("sampan-error")));
 
-        // The direct sender cannot take a message back, but the receiver's inbox recognizes its copy.
-        var direct = await queue.ReadAsync($"{_topic}-direct", 4);
-        var ids = direct.Select(one => (one.Value, Id: Convert.ToHexString(one.Headers.GetLastBytes("sampan-id"))));
-        Assert.Equal(direct[0].Value, direct[1].Value);
-        Assert.Distinct(ids.Distinct().Select(one => one.Value));
-
-        async Task HandleAsync(ReceivedMessage<Order> message, CancellationToken stop)
-        {
-            var outbox = Assert.IsType<MessageApp>(app).Services.GetRequiredService<MessageOutbox>();
-            await using var connection = bank.Connect();
-            await (bank.HasContext
-                ? UseAsync(app, context => message.Inbox.RunOnceAsync(context, () => WorkAsync(
-                    SendAsync(context, $"{message.Value.Number}", save: false))))
-                : message.Inbox.RunOnceAsync(connection, transaction => WorkAsync(
-                    outbox.SendAsync(transaction, _topic, message.Value.Number, "ann", stop))));
-
-            async Task WorkAsync(Task sending)
+        // The sender joins the transaction too.
+        Task HandleAsync(ReceivedMessage<Order> message, CancellationToken stop) =>
+            bank.TransactAsync(app!.Services, message.Inbox, async _ =>
             {
-                await sending;
-                await app.SendAsync($"{_topic}-direct", "ann", message.Value.Number);
-                _ = ++attempts == 1 ? throw new DbUpdateConcurrencyException()
-                    : message.Value.Number == 0 ? throw new SagaRefusedException("empty")
-                    : 0;
-            }
-        }
+                await app.Sender.SendAsync(_topic, message.Value.Number, "ann", stop);
+                if (++attempts == 1)
+                {
+                    throw new IOException("The disk is full.");
+                }
+
+                return message.Value.Number == 0 ? SagaAnswer.Refused("empty") : SagaAnswer.Done;
+            });
     }
 
-    private static IServiceCollection AddOutbox(IServiceCollection services, Bank bank) => bank.HasContext
-        ? services.AddOutbox<BankContext>().AddDbContextPool<BankContext>(options => bank
-            .Configure(options, retries: true)
-            .ConfigureWarnings(warnings => warnings.Ignore(CoreEventId.ManyServiceProvidersCreatedWarning)))
-        : services.AddOutbox(_ => bank.Connect());
-
-    private static async Task UseAsync(MessageApp app, Func<BankContext, Task> work)
-    {
-        await using var scope = app.Services.CreateAsyncScope();
-        await work(scope.ServiceProvider.GetRequiredService<BankContext>());
-    }
-
-    private Task SendAsync(BankContext context, string text, bool save = true)
-    {
-        context.Send(_topic, text, "ann", new() { IsRaw = true });
-        return save ? context.SaveChangesAsync() : Task.CompletedTask;
-    }
+    private static IServiceCollection AddOutbox(IServiceCollection services, Bank bank) =>
+        TestedBank.AddDatabase(services, bank);
 
     private async Task TransactAsync(MessageApp app, Bank bank, int number, Func<bool> commits)
     {
-        if (bank.HasContext)
-        {
-            await UseAsync(app, context => context.Database.CreateExecutionStrategy().ExecuteAsync(async () =>
-            {
-                await using var own = await context.Database.BeginTransactionAsync();
-                context.Send(_topic, new Order("ann", number), "ann");
-                await context.SaveChangesAsync();
-                await (commits() ? own.CommitAsync() : own.RollbackAsync());
-            }));
-            return;
-        }
-
         await using var connection = bank.Connect();
         await connection.OpenAsync();
         await using var transaction = await connection.BeginTransactionAsync();

@@ -12,23 +12,33 @@ public sealed class UnreadValueTests(SharedQueue queue) : IClassFixture<SharedQu
     [InlineData("a message of carts")]
     [InlineData("the result of the step fill")]
     [InlineData("the input of the saga keep")]
-    public async Task Stored_values_are_reported_and_computed_ones_are_not(string subject)
+    public async Task Stored_values_stop_the_start_and_computed_ones_do_not(string subject)
     {
-        await using var app = await MessageApp.StartAsync(queue, services =>
-        {
-            services.AddMessageHandler<Cart, Reader>("carts");
-            services.AddSaga<Order>("buy", saga => saga.Step<Reader, Cart>("fill"));
-            services.AddSaga<Cart>("keep", saga => saga.Step<Keeper>("keep"));
-        });
+        var refusal = await Assert.ThrowsAsync<InvalidOperationException>(() => MessageApp.StartAsync(queue, Add));
 
         Assert.Equal(
             [
-                "the value of Cart.Notes", "the value of Cart.Lines", "the value of Cart.Discount",
+                $"In {subject},", "the value of Cart.Notes", "the value of Cart.Lines", "the value of Cart.Discount",
                 "the value of Cart.Tax", "the value of Money.Cents", "the value of each BigInteger",
                 "the order of each Stack",
             ],
-            app.Log.All.Select(line => line.Split($"{subject} loses ")).Where(parts => parts.Length > 1)
-                .Select(parts => parts[1].Split(". ")[0]));
+            refusal.Message.Split(" JSON loses ").Select(loss => loss.Split(". ")[0]));
+
+        void Add(IServiceCollection services)
+        {
+            switch (subject)
+            {
+                case "a message of carts":
+                    services.AddMessageHandler<Cart, Reader>("carts");
+                    break;
+                case "the result of the step fill":
+                    services.AddSaga<Order>("buy", saga => saga.Step<Reader, Cart>("fill"));
+                    break;
+                default:
+                    services.AddSaga<Cart>("keep", saga => saga.Step<Keeper>("keep"));
+                    break;
+            }
+        }
     }
 
     [Fact]

@@ -4,6 +4,7 @@ using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.Diagnostics;
+using Microsoft.EntityFrameworkCore.Storage;
 using Microsoft.Extensions.Caching.Distributed;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
@@ -65,11 +66,8 @@ public sealed class ApplicationTests(Site site) : IDisposable
         using (app.Services.GetRequiredService<CurrentTenant>().Enter("globex"))
         {
             await using var books = all.CreateDbContext("acme");
-            books.Send("payments", 7, key: null);
-            await Assert.ThrowsAsync<InvalidOperationException>(() => books.SaveChangesAsync());
-            books.ChangeTracker.Clear();
-            books.Send("payments", 7, key: null, new() { Tenant = "acme" });
-            await books.SaveChangesAsync();
+            await Assert.ThrowsAsync<InvalidOperationException>(() => SendAsync(app, books, 7, new()));
+            await SendAsync(app, books, 7, new() { Tenant = "acme" });
             Assert.Equal("acme 7", await NextAsync());
             var current = app.Services.GetRequiredService<CurrentTenant>();
             var visited = await all.ForEachAsync((_, _, _) => Task.FromResult(current.Name), default);
@@ -115,11 +113,10 @@ public sealed class ApplicationTests(Site site) : IDisposable
         await SeenAsync(_log.WhenAsync("message 17 "));
         await app.StopAsync();
 
-        static async Task MigrateAsync(Ledger books, CancellationToken stop)
+        async Task MigrateAsync(Ledger books, CancellationToken stop)
         {
             await books.Database.EnsureCreatedAsync(stop);
-            books.Send("payments", 3, key: null);
-            await books.SaveChangesAsync(stop);
+            await SendAsync(app, books, 3, new());
         }
     }
 
@@ -127,6 +124,15 @@ public sealed class ApplicationTests(Site site) : IDisposable
 
     private static Task<int> SampanAsync(LocalServer cluster, params string[] arguments) => SampanCommand.RunAsync(
         [.. arguments, "--endpoints", cluster.Endpoint], new() { Output = TextWriter.Null }, default);
+
+    private static Task SendAsync(WebApplication app, Ledger books, int amount, MessageOptions options) =>
+        books.Database.CreateExecutionStrategy().ExecuteAsync(async () =>
+        {
+            await using var transaction = await books.Database.BeginTransactionAsync();
+            await app.Services.GetRequiredService<MessageOutbox>()
+                .SendAsync(transaction.GetDbTransaction(), "payments", amount, key: null, options, default);
+            await transaction.CommitAsync();
+        });
 
     private static async Task EnableUsersAsync(LocalServer cluster)
     {
@@ -200,7 +206,7 @@ public sealed class ApplicationTests(Site site) : IDisposable
             services => services.GetRequiredService<IHttpContextAccessor>().HttpContext?.Request.Headers["Tenant"],
             options => options.UseNpgsql(npgsql => npgsql.EnableRetryOnFailure())
                 .ConfigureWarnings(warnings => warnings.Ignore(CoreEventId.ManyServiceProvidersCreatedWarning)));
-        builder.Services.AddOutbox<Ledger>().AddSampanCache().AddSingleton(_booked)
+        builder.Services.AddTransactions<Ledger>().AddSampanCache().AddSingleton(_booked)
             .AddSaga<int>("pay", saga => saga.WaitFor("approval", TimeSpan.FromDays(1))
                 .Step<Announce>("announce").WithRetryDelays(TimeSpan.FromMilliseconds(50)))
             .AddMessageHandler<int, Booking>("payments").RetryAfter(TimeSpan.FromMilliseconds(200));
@@ -225,24 +231,34 @@ public sealed class ApplicationTests(Site site) : IDisposable
         public DbSet<Entry> Entries => Set<Entry>();
     }
 
-    private sealed class Announce(Ledger books) : ISagaStep<int>
+    [Transactional<Ledger>]
+    private sealed class Announce(IOutbox outbox) : ISagaStep<int>
     {
-        public Task<SagaAnswer> RunAsync(int input, SagaCall call, CancellationToken stop) =>
-            call.RunOnceAsync(books, () =>
-            {
-                books.Send("payments", input, key: null);
-                return Task.CompletedTask;
-            });
+        public async Task<SagaAnswer> RunAsync(int input, SagaCall call, CancellationToken stop)
+        {
+            await outbox.SendAsync("payments", input, key: null);
+            return SagaAnswer.Done;
+        }
     }
 
-    private sealed class Booking(Ledger books, CurrentTenant tenant, Channel<string> booked) : IMessageHandler<int>
+    private sealed class Booking(Transactions<Ledger> transactions, CurrentTenant tenant, Channel<string> booked)
+        : IMessageHandler<int>
     {
         public async Task HandleAsync(ReceivedMessage<int> message, CancellationToken stop)
         {
             var isNew = false;
-            await message.Inbox.RunOnceAsync(books, () =>
-                Task.FromResult(isNew = books.Add(new Entry { Amount = message.Value }).State == EntityState.Added));
-            _ = isNew && booked.Writer.TryWrite($"{tenant.Name} {message.Value}");
+            await transactions.RunAsync<Ledger>(message.Inbox, BookAsync, stop);
+            if (isNew)
+            {
+                booked.Writer.TryWrite($"{tenant.Name} {message.Value}");
+            }
+
+            async Task<SagaAnswer> BookAsync(Ledger books)
+            {
+                await books.AddAsync(new Entry { Amount = message.Value }, stop);
+                isNew = true;
+                return SagaAnswer.Done;
+            }
         }
     }
 }

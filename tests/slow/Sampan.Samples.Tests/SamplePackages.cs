@@ -21,7 +21,7 @@ public sealed class SamplePackages : IAsyncLifetime
         "Discovery", "Discovery.Server", "Embedding", "Engine", "Etcd", "Etcd.Machine", "Etcd.Runtime", "EtcdClient",
         "Grpc", "Hosting", "Io", "KeyValues", "Linearizability", "Locks", "Model", "MultiRaft",
         "MultiRaft.Abstractions", "Mvcc", "Placement", "Protocol", "Raft", "Regions", "Regions.Machine", "RocksDb",
-        "Sagas", "Sagas.EntityFrameworkCore", "Server", "Services", "Simulation", "Storage", "Store", "Templates",
+        "Sagas", "Server", "Services", "Simulation", "Storage", "Store", "Templates",
         "Testing", "Transport", "Npgsql", "Cli", "Quartz", "RateLimiting", "Answers", "Wire",
         "Messages", "Queue", "Queue.Catalog", "Queue.Machine", "Npgsql.EntityFrameworkCore",
         "Messages.EntityFrameworkCore", "Operations",

@@ -22,7 +22,7 @@ internal sealed class ContextSource<TContext>(IServiceProvider services) : IOutb
     {
         var dialect = services.GetKeyedService<SampanTransactionOptions>(typeof(TContext))?.Dialect;
         return services.GetServices<ShardedContext>().FirstOrDefault(one => one.Type == typeof(TContext)) is { } shards
-            ? new ShardedSource(SampanOutboxExtensions.MapOf(services, shards.Map)) { Dialect = dialect }
+            ? new ShardedSource(OutboxServices.MapOf(services, shards.Map)) { Dialect = dialect }
             : new ContextSource<TContext>(services) { Dialect = dialect };
     }
 

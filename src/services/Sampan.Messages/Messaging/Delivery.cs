@@ -12,20 +12,14 @@ namespace Sampan.Messaging;
 internal sealed class Delivery(
     IServiceProvider services, ConsumeResult<byte[]?, byte[]?> received, string receiver, int attempt)
 {
-    // The inbox has one record for the message, so it would skip the work of a second handler.
-    private IHandlerCall? _inboxUser;
-
     /// <summary>The message.</summary>
     public ConsumeResult<byte[]?, byte[]?> Received => received;
-
-    /// <summary>The topic and the consumer group.</summary>
-    public string Receiver => receiver;
 
     /// <summary>The number of this delivery.</summary>
     public int Attempt => attempt;
 
-    /// <summary>The uses of the inbox by the handler that is running, unless it is transactional.</summary>
-    public InboxUses? Uses { get; private set; }
+    /// <summary>What the inbox records. All handlers share it, because the inbox has one record for them.</summary>
+    public SagaCall Call => field ??= CreateCall();
 
     /// <summary>Calls the transactional handlers in one transaction, and then the others one after the other.</summary>
     public async Task CallAsync(IReadOnlyList<IHandlerCall> handlers, CancellationToken stop)
@@ -33,10 +27,17 @@ internal sealed class Delivery(
         // A handler can block its thread. The caller must still be able to stop waiting for it.
         await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
         var transactional = handlers.Where(one => one.Transaction is not null).ToList();
-        if (HandlerChoice.TransactionOf(transactional) is { } transaction)
+        if (HandlerTransaction.Of(transactional) is { } transaction)
         {
-            _inboxUser = transactional[0];
-            await CallInTransactionAsync(transactional, transaction, stop).ConfigureAwait(false);
+            // Only a further handler can use the inbox again, and claiming the inbox costs a statement.
+            var calling = transactional.Count == handlers.Count
+                ? CallInTransactionAsync(transactional, transaction, claim: null, stop)
+                : Call.Uses.RunAsync(
+                    new InboxPlace(receiver), claim => CallInTransactionAsync(transactional, transaction, claim, stop));
+            if (await calling.ConfigureAwait(false) is { IsDone: false } refusal)
+            {
+                throw new RejectedMessageException(refusal.Reason);
+            }
         }
 
         foreach (var handler in handlers.Where(one => one.Transaction is null))
@@ -45,37 +46,26 @@ internal sealed class Delivery(
         }
     }
 
-    /// <summary>Notes that a handler calls the inbox itself. Returns why it must not; null if it may.</summary>
-    public string? ClaimInbox(IHandlerCall handler)
-    {
-        if (handler.Transaction is not null)
-        {
-            return SagaCall.AlreadyInInbox;
-        }
-
-        _inboxUser ??= handler;
-        return _inboxUser == handler
-            ? null
-            : $"{_inboxUser.Handler.Name} has already recorded this message in the inbox, which would skip the work of "
-                + $"{handler.Handler.Name}. Mark both with [Transactional], or add .Group(\"NAME\") to one of them.";
-    }
-
-    private async Task CallInTransactionAsync(
-        List<IHandlerCall> handlers, HandlerTransaction transaction, CancellationToken stop)
+    private SagaCall CreateCall()
     {
         var tenant = MessageHeaders.TenantOf(received.Message);
-        var call = new SagaCall(MessageHeaders.IdOf(received), receiver, isFinal: true)
+        return new SagaCall(MessageHeaders.IdOf(received), receiver, isFinal: true)
         {
             Tenant = tenant,
             IdOwner = tenant is { IsUser: false } ? tenant : null,
             IsMessage = true,
         };
-        var work = new UnitOfWork(call, transaction.Isolation, CallAllAsync) { Name = handlers[0].Handler.Name };
-        var answer = await transaction.Loop.RunAsync(work, stop).ConfigureAwait(false);
-        if (!answer.IsDone)
+    }
+
+    private Task<SagaAnswer> CallInTransactionAsync(
+        List<IHandlerCall> handlers, HandlerTransaction transaction, Action<InboxPlace>? claim, CancellationToken stop)
+    {
+        var work = new UnitOfWork(Call, transaction.Isolation, CallAllAsync)
         {
-            throw new RejectedMessageException(answer.Reason);
-        }
+            Name = handlers[0].Handler.Name,
+            Claim = claim,
+        };
+        return transaction.Loop.RunAsync(work, stop);
 
         async Task<SagaAnswer> CallAllAsync(AttemptScope scope, CancellationToken end)
         {
@@ -90,22 +80,22 @@ internal sealed class Delivery(
 
     private async Task CallPlainAsync(IHandlerCall handler, CancellationToken stop)
     {
-        for (var count = 1; ; count++)
-        {
-            var uses = Uses = InboxUses.Repeatable(services);
-            var call = CallInNewScopeAsync(handler, stop);
-            await call.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            if (uses.Conflict is null)
-            {
-                await call.ConfigureAwait(false);
-                return;
-            }
+        var calling = CallInNewScopeAsync(handler, stop);
+        await calling.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
-            stop.ThrowIfCancellationRequested();
-            if (count == AttemptPlan.AttemptsMax)
-            {
-                System.Runtime.ExceptionServices.ExceptionDispatchInfo.Throw(uses.Conflict);
-            }
+        // A handler that runs transactions itself can catch their exceptions.
+        var verdict = Call.Uses.Verdict;
+        if (verdict.Refusal is { } reason)
+        {
+            throw new RejectedMessageException(reason);
+        }
+
+        await calling.ConfigureAwait(false);
+        if (verdict.HasDoubt)
+        {
+            throw new InvalidOperationException(
+                $"{handler.Handler.Name} has returned, although a transaction for its message has failed or was not "
+                + "awaited. Let the exception pass.");
         }
     }
 

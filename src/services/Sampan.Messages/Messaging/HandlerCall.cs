@@ -1,6 +1,4 @@
 using System.Text.Json;
-using Microsoft.Extensions.DependencyInjection;
-using Sampan.Inbox;
 using Sampan.Transactional;
 
 namespace Sampan.Messaging;
@@ -11,7 +9,6 @@ internal sealed class HandlerCall<T, THandler>(
     where THandler : IMessageHandler<T>
 {
     private readonly MessageReader<T> _reader = new(json, settings);
-    private readonly InboxAttempts _attempts = services.GetRequiredService<InboxAttempts>();
 
     /// <inheritdoc/>
     public Type Message => typeof(T);
@@ -28,9 +25,6 @@ internal sealed class HandlerCall<T, THandler>(
     {
         // Each attempt reads the message again, because a failed one may have changed the value.
         var message = _reader.Read(delivery);
-        message.Attempts = _attempts;
-        message.Uses = delivery.Uses;
-        message.ClaimInbox = () => delivery.ClaimInbox(this);
         var handler = scope.Create<THandler>();
         if (Transaction is null)
         {
@@ -38,9 +32,5 @@ internal sealed class HandlerCall<T, THandler>(
         }
 
         await handler.HandleAsync(message, stop).ConfigureAwait(false);
-        if (message.LastAnswer is { IsDone: false } answer)
-        {
-            throw new RejectedMessageException(answer.Reason);
-        }
     }
 }

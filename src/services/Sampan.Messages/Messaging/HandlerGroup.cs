@@ -1,22 +1,14 @@
-using System.Collections.Concurrent;
 using Confluent.Kafka;
-using Sampan.Base;
 
 namespace Sampan.Messaging;
 
 /// <summary>The handlers of one topic in one consumer group. Any thread.</summary>
 internal sealed class HandlerGroup(IServiceProvider services, QueueClient client, HandlerSettings settings)
 {
-    // Any client can invent types.
-    private const int ReportedMax = 100;
-
     // The handler of a type without a name, such as JsonElement, gets the messages that no other handler gets.
     private const string Others = "";
 
     private readonly List<Entry> _entries = [];
-    private readonly ConcurrentDictionary<string, bool> _reported = new(StringComparer.Ordinal);
-
-    private bool CallsAll => client.Defaults.Has(DefaultCase.SeveralMatchingHandlers);
 
     /// <summary>
     /// Adds a handler before the first message. Throws if it cannot share the group with another one.
@@ -37,7 +29,7 @@ internal sealed class HandlerGroup(IServiceProvider services, QueueClient client
             var sharesMessages = isRelated && (name is Others) == (other.Name is Others);
             if (sharesMessages && other.Handler.Transaction is not null && handler.Transaction is not null)
             {
-                HandlerChoice.TransactionOf([other.Handler, handler]);
+                HandlerTransaction.Of([other.Handler, handler]);
             }
         }
 
@@ -48,7 +40,7 @@ internal sealed class HandlerGroup(IServiceProvider services, QueueClient client
     /// <summary>Calls the handlers of a message's type, or rejects the message.</summary>
     public async Task CallAsync(ConsumeResult<byte[]?, byte[]?> received, int attempt, CancellationToken stop)
     {
-        var handlers = HandlerChoice.Select(FindMatching(MessageTypes.Read(received.Message)), CallsAll);
+        var handlers = FindMatching(MessageTypes.Read(received.Message));
         await new Delivery(services, received, settings.Name, attempt).CallAsync(handlers, stop).ConfigureAwait(false);
     }
 
@@ -62,7 +54,7 @@ internal sealed class HandlerGroup(IServiceProvider services, QueueClient client
                 + $"have the same name {name}. Give one class another name with [MessageType(\"NAME\")].");
         }
 
-        if (first.Handler == second.Handler || HandlerChoice.Select([first, second], CallsAll).Count < 2)
+        if (first.Handler == second.Handler)
         {
             throw new InvalidOperationException(
                 $"Two handlers of {group} would get the messages for {MessageTypes.NameOf(second.Message)}. To call "
@@ -89,18 +81,19 @@ internal sealed class HandlerGroup(IServiceProvider services, QueueClient client
     private List<IHandlerCall> FindForUnknown(string? type)
     {
         var handled = _entries.Select(one => one.Name).Distinct(StringComparer.Ordinal).ToList();
-        if (handled.Count > 1 || (type is not null && client.Defaults.Has(DefaultCase.OtherMessageType)))
+        if (type is not null)
         {
             throw new RejectedMessageException(
-                $"The message has {(type is null ? "no type" : $"the type {type}")}, but the handlers read "
-                + $"{string.Join(", ", handled)}. Add a handler of JsonElement for all other messages.");
+                $"The message has the type {type}, but the handlers read {string.Join(", ", handled)}. If a handler's "
+                + $"class is a copy of that type, mark it with [MessageType(\"{type}\")]. Otherwise, add a handler of "
+                + "JsonElement for all other messages.");
         }
 
-        // With the defaults of 0.2, the sender and the only handler can have different names for the same class.
-        if (type is not null && !_reported.ContainsKey(type) && _reported.Count < ReportedMax
-            && _reported.TryAdd(type, value: true))
+        if (handled.Count > 1)
         {
-            Log.OtherType(client.Logger, type, settings.Topic, handled[0]);
+            throw new RejectedMessageException(
+                $"The message has no type, but the handlers read {string.Join(", ", handled)}. Add a handler of "
+                + "JsonElement for all other messages.");
         }
 
         return [.. Named(handled[0])];

@@ -49,34 +49,4 @@ internal static partial class Log
         "this process has loaded librdkafka {Version}, which is older than the one of its NuGet package, so handlers "
         + "can fail. Call AddMessageSender or AddMessageHandler before you create a Kafka client of your own")]
     public static partial void OutdatedLibrary(ILogger logger, string version);
-
-    [LoggerMessage(
-        24013,
-        LogLevel.Warning,
-        "messages of the type {Type} in {Topic} are read as {Handled}, because their group has no other handler. If "
-        + "these are different events, add a handler for each type to the same group")]
-    public static partial void OtherType(ILogger logger, string type, string topic, string handled);
-
-    [LoggerMessage(24014, LogLevel.Information, "{Count} unsaved messages of a failed attempt are discarded")]
-    public static partial void Discarded(ILogger logger, int count);
-
-    [LoggerMessage(
-        24015,
-        LogLevel.Warning,
-        "a transaction has committed without its message for {Topic}. Call SaveChanges between Send and the commit")]
-    public static partial void NotSaved(ILogger logger, string topic);
-
-    [LoggerMessage(
-        24016,
-        LogLevel.Warning,
-        "this save includes a message for {Topic} from a failed attempt, which may no longer match the changes. To "
-        + "discard such messages, call ChangeTracker.Clear() after a failure")]
-    public static partial void Doubtful(ILogger logger, string topic);
-
-    [LoggerMessage(
-        24017, LogLevel.Warning, "a message for {Topic} is not sent, because its context has ended before SaveChanges")]
-    public static partial void NeverSaved(ILogger logger, string topic);
-
-    [LoggerMessage(24018, LogLevel.Warning, "{Mistake}")]
-    public static partial void Incomplete(ILogger logger, string mistake);
 }

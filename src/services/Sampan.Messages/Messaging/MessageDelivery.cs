@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using Confluent.Kafka;
 using Microsoft.Extensions.Logging;
-using Sampan.Base;
 using Sampan.Tenants;
 
 namespace Sampan.Messaging;
@@ -175,10 +174,8 @@ internal sealed class MessageDelivery(
                         return;
                     }
 
-                    copy = client.Defaults.Has(DefaultCase.OversizedDeadLetter)
-                        ? throw new KafkaException(new Error(
-                            ErrorCode.MsgSizeTooLarge, "raise its max.message.bytes with `sampan topics set`"))
-                        : MessageHeaders.ReferTo(received, error);
+                    throw new KafkaException(
+                        new Error(ErrorCode.MsgSizeTooLarge, "raise its max.message.bytes with `sampan topics set`"));
                 }
 
                 await client.SendAsync(topic, copy, retry?.Delay, _aborted.Token).ConfigureAwait(false);

@@ -4,7 +4,6 @@ using Microsoft.AspNetCore.Http.Json;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Options;
-using Sampan.Base;
 using Sampan.Transactional;
 
 namespace Sampan.Messaging;
@@ -30,7 +29,7 @@ internal sealed class MessageFormat
         if (root is not (null or "/sampan") && Prefix.Length == 0)
         {
             // A prefix that is derived from the root would silently abandon the topics of an existing service.
-            if (setting is null && SampanSagaExtensions.DefaultsOf(provider).Has(DefaultCase.MissingTopicPrefix))
+            if (setting is null)
             {
                 throw new InvalidOperationException(
                     $"The Root is {root}, but {PrefixSetting} is missing, so all environments would share their "

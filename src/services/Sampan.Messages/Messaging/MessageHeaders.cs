@@ -95,15 +95,6 @@ internal static class MessageHeaders
     public static bool CanCopy(Message<byte[]?, byte[]?> message) => CopyBytesMax >= SizeOf(message) + Original(message)
         .Sum(header => HeaderOverheadBytesMax + Encoding.UTF8.GetByteCount(header.Name) + (header.Value ?? []).Length);
 
-    /// <summary>Returns a dead letter that only names the position of a message, which is too large.</summary>
-    public static Message<byte[]?, byte[]?> ReferTo(ConsumeResult<byte[]?, byte[]?> received, string error)
-    {
-        Headers headers = [];
-        Add(headers, Id, IdOf(received));
-        Add(headers, Error, $"Too large to copy from {received.TopicPartitionOffset}. {error}");
-        return new() { Headers = headers };
-    }
-
     /// <summary>Copies a message that has failed, with its ID and the error.</summary>
     /// <param name="received">The message.</param>
     /// <param name="error">Why it has failed.</param>

@@ -17,8 +17,7 @@ internal sealed class MessageReader<T>(JsonSerializerOptions json, HandlerSettin
             Key = stored.Key is { } key ? Encoding.UTF8.GetString(key) : null,
             Attempt = delivery.Attempt,
             Headers = MessageHeaders.OfSender(stored),
-            Receiver = delivery.Receiver,
-            Tenant = MessageHeaders.TenantOf(stored),
+            Inbox = delivery.Call,
         };
     }
 

@@ -1,7 +1,6 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Text;
-using Sampan.Inbox;
 using Sampan.Json;
 using Sampan.SqlTransactions;
 using Sampan.Tenants;
@@ -10,7 +9,7 @@ using Sampan.Transactional;
 namespace Sampan.Messaging;
 
 /// <summary>Turns values into messages with the tenant and the trace of the calling code. Any thread.</summary>
-internal sealed class MessageWriter(MessageFormat format, CurrentTenant tenants, InboxAttempts attempts, int batchBytes)
+internal sealed class MessageWriter(MessageFormat format, CurrentTenant tenants, int batchBytes)
 {
     // The rest of the cluster's limit of 1 MiB is left for the headers of retries and dead letters.
     private const int BytesMax = 1_000_000;
@@ -76,12 +75,10 @@ internal sealed class MessageWriter(MessageFormat format, CurrentTenant tenants,
         Add(MessageHeaders.Type, MessageTypes.HeaderOf(DerivedValues.ClassOf(value), format.Json));
         Add(MessageHeaders.TraceParent, Activity.Current?.Id);
         Add(MessageHeaders.Baggage, Baggage.ReadCurrent());
-        var derived = options.Id is null ? attempts.NextId(topic, key, bytes) : null;
         var message = new OutgoingMessage
         {
             Topic = topic,
-            Id = options.Id ?? derived ?? Guid.NewGuid().ToString(),
-            DerivedId = derived,
+            Id = options.Id ?? Guid.NewGuid().ToString(),
             OwnId = options.IsIdUnique ? null : options.Id,
             Key = key,
             Value = bytes,
@@ -107,7 +104,6 @@ internal sealed class MessageWriter(MessageFormat format, CurrentTenant tenants,
             throw OutgoingMessage.RefuseSharedId(message.Topic);
         }
 
-        message.SetShard(shard: null);
         var write = message.ToKeyWrite();
         return Recorded is { } test ? attempt.TryAddAsync(() => test.Add([message])) : attempt.TryAddAsync(write);
     }

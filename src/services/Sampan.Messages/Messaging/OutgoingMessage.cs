@@ -23,10 +23,6 @@ internal sealed class OutgoingMessage
     [JsonIgnore]
     public string? OwnId { get; init; }
 
-    /// <summary>The ID that was derived from the call of an inbox and the content; otherwise null.</summary>
-    [JsonIgnore]
-    public string? DerivedId { get; init; }
-
     public string? Key { get; init; }
 
     public byte[]? Value { get; init; }
@@ -35,9 +31,7 @@ internal sealed class OutgoingMessage
 
     public TimeSpan? Delay { get; init; }
 
-    /// <summary>
-    /// The <see cref="SagaOrder"/> of format 2. Earlier releases leave such a row to other instances.
-    /// </summary>
+    /// <summary>The <see cref="SagaOrder"/> of format 2.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public JsonElement? Saga { get; init; }
 
@@ -121,17 +115,6 @@ internal sealed class OutgoingMessage
         Headers[SagaCall.TenantHeaderName] = tenant.ToString();
         var id = OwnId is null ? Id : tenant.IsUser ? OwnId : $"{Uri.EscapeDataString(tenant.Name)}/{OwnId}";
         Id = MessageHeaders.IsId(id) ? id : Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(id)));
-    }
-
-    /// <summary>Adds the tenant and the shard to a derived ID, because one call can work for several.</summary>
-    public void SetShard(string? shard)
-    {
-        var tenant = Tenant.Parse(Headers.GetValueOrDefault(SagaCall.TenantHeaderName))?.Name;
-        if (DerivedId is not null && (tenant ?? shard) is not null)
-        {
-            var hash = SHA256.HashData(Encoding.UTF8.GetBytes($"{DerivedId}\n{shard}\n{tenant}"));
-            Id = Convert.ToHexStringLower(hash.AsSpan(0, 16));
-        }
     }
 
     /// <summary>Returns it as an operation of a write to the key-value store.</summary>

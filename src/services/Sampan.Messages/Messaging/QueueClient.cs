@@ -59,9 +59,6 @@ internal sealed class QueueClient : IDisposable
     /// <summary>The largest batch that the sender is configured for.</summary>
     public int MessageBytesMax { get; private set; }
 
-    /// <summary>The defaults.</summary>
-    public ReleaseDefaults Defaults => default;
-
     public CurrentTenant Tenants { get; }
 
     public Stalls Stalls { get; }

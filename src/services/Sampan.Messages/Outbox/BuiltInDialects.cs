@@ -5,45 +5,72 @@ namespace Sampan.Outbox;
 /// <summary>The databases that Sampan recognizes by their drivers.</summary>
 internal static class BuiltInDialects
 {
+    // PostgreSQL and SQLite share these statements.
+    private const string CreateInboxSql =
+        """
+        create table if not exists sampan_inbox (
+            saga text not null,
+            step text not null,
+            state text not null,
+            time timestamp with time zone not null default current_timestamp,
+            primary key (saga, step));
+        """;
+
+    private const string InsertInboxSql =
+        "insert into sampan_inbox (saga, step, state) values (@saga, @step, @state) on conflict do nothing";
+
     /// <summary>PostgreSQL. All its locks end with their transaction, so they also work behind PgBouncer.</summary>
     public static SqlDialect Postgres { get; } = new()
     {
-        CreateInboxSql = InboxDialect.Default.CreateTableSql,
+        CreateInboxSql = CreateInboxSql,
         CreateOutboxSql = "create table if not exists sampan_outbox "
             + "(id bigserial primary key, topic text not null, message text not null)",
-        InsertInboxSql = InboxDialect.Default.InsertSql,
-        NowSql = InboxDialect.Default.NowSql,
+        InsertInboxSql = InsertInboxSql,
+        NowSql = "current_timestamp",
         LockSql = "select pg_advisory_xact_lock(@key)",
         TryLockSql = "select pg_try_advisory_xact_lock(@key)::int",
-        IsTableMissing = InboxDialect.Default.IsTableMissing,
-        IsConflict = InboxDialect.Default.IsConflict,
+        IsTableMissing = failure => failure.SqlState is "42P01",
+        IsConflict = failure => failure.SqlState is "40001" or "40P01",
     };
 
     /// <summary>MySQL and MariaDB, where only the locks of rows end with their transaction.</summary>
     public static SqlDialect MySql { get; } = new()
     {
-        CreateInboxSql = InboxDialect.MySql.CreateTableSql,
+        // Keys are binary, because the usual collations ignore case.
+        CreateInboxSql =
+            """
+            create table if not exists sampan_inbox (
+                saga varbinary(750) not null,
+                step varbinary(750) not null,
+                state mediumtext character set utf8mb4 not null,
+                time datetime not null,
+                primary key (saga, step)) engine = InnoDB;
+            """,
         CreateOutboxSql = "create table if not exists sampan_outbox_keys (bucket int primary key) engine = InnoDB "
             + $"select a.n * 32 + b.n as bucket from ({Numbers}) a, ({Numbers}) b; "
             + "create table if not exists sampan_outbox (id bigint auto_increment primary key, "
             + "topic varchar(249) character set ascii collate ascii_bin not null, "
             + "message longtext character set utf8mb4 not null) engine = InnoDB",
-        InsertInboxSql = InboxDialect.MySql.InsertSql,
-        NowSql = InboxDialect.MySql.NowSql,
+        InsertInboxSql =
+            "insert ignore into sampan_inbox (saga, step, state, time) values (@saga, @step, @state, utc_timestamp())",
+        NowSql = "utc_timestamp()",
         LockSql = "insert into sampan_outbox_keys values (@key & 1023) on duplicate key update bucket = bucket",
-        IsTableMissing = InboxDialect.MySql.IsTableMissing,
-        IsConflict = InboxDialect.MySql.IsConflict,
-        KeyBytesMax = InboxDialect.MySql.KeyBytesMax,
+
+        // Oracle's driver reports no SQL state, so the numbers of the errors are compared too. With
+        // innodb_snapshot_isolation, MariaDB reports a conflict as error 1020, which has no SQL state of its own.
+        IsTableMissing = failure => failure.SqlState is "42S02" || failure.Data["Server Error Code"] is 1146,
+        IsConflict = failure => failure.SqlState is "40001" || failure.Data["Server Error Code"] is 1020 or 1213,
+        KeyBytesMax = 750,
     };
 
     /// <summary>SQLite. Without AUTOINCREMENT, it would use IDs again.</summary>
     public static SqlDialect Sqlite { get; } = new()
     {
-        CreateInboxSql = InboxDialect.Default.CreateTableSql,
+        CreateInboxSql = CreateInboxSql,
         CreateOutboxSql = "create table if not exists sampan_outbox "
             + "(id integer primary key autoincrement, topic text not null, message text not null)",
-        InsertInboxSql = InboxDialect.Default.InsertSql,
-        NowSql = InboxDialect.Default.NowSql,
+        InsertInboxSql = InsertInboxSql,
+        NowSql = "current_timestamp",
         LockSql = null,
         IsTableMissing = failure => failure.Message.Contains("no such table: sampan_", StringComparison.Ordinal),
         IsConflict = _ => false,

@@ -20,24 +20,19 @@ internal static class MySqlKeys
 
     /// <summary>Locks keys until the transaction ends.</summary>
     /// <remarks>
-    /// An instance locks either the bucket of a key exclusively, or the key's own row while it shares the lock of the
-    /// bucket. So both kinds of instance together keep the order of a key.
+    /// A transaction locks the row of each key, and shares the lock of the key's bucket. An instance of version 0.4
+    /// without its newest defaults locks only the bucket, but exclusively. So both together keep the order of a key.
     /// </remarks>
-    public static async Task LockAsync(Sql sql, KeyLocks locks, bool hasKeyRows)
+    public static async Task LockAsync(Sql sql, KeyLocks locks)
     {
-        var (rows, prefix) = (locks.Buckets, string.Empty);
-        if (hasKeyRows)
-        {
-            rows = [.. locks.Keys.Select(hash => FirstKey + ((hash & long.MaxValue) % (int.MaxValue - FirstKey)))];
+        // MariaDB would abort a transaction that locks a row which is newer than its first read.
+        var prefix = await sql.ReadTextAsync($"show variables like '{Isolation}'").ConfigureAwait(false) is null
+            ? string.Empty
+            : $"set statement {Isolation} = off for ";
+        await sql.ExecuteAsync($"{prefix}insert ignore into {Keys} values ({string.Join("),(", locks.Buckets)})")
+            .ConfigureAwait(false);
 
-            // MariaDB would abort a transaction that locks a row which is newer than its first read.
-            prefix = await sql.ReadTextAsync($"show variables like '{Isolation}'").ConfigureAwait(false) is null
-                ? string.Empty
-                : $"set statement {Isolation} = off for ";
-            await sql.ExecuteAsync($"{prefix}insert ignore into {Keys} values ({string.Join("),(", locks.Buckets)})")
-                .ConfigureAwait(false);
-        }
-
+        var rows = locks.Keys.Select(hash => FirstKey + ((hash & long.MaxValue) % (int.MaxValue - FirstKey)));
         foreach (var row in rows.Distinct().Order())
         {
             try

@@ -1,7 +1,6 @@
 using System.Data.Common;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
-using Sampan.Base;
 using Sampan.Connections;
 using Sampan.Messaging;
 
@@ -44,9 +43,6 @@ internal sealed class OutboxRelay(
 
     /// <summary>The databases of the application.</summary>
     public IReadOnlyList<IOutboxSource> Sources => sources;
-
-    /// <summary>The defaults that the application has selected.</summary>
-    public ReleaseDefaults Defaults { get; init; }
 
     /// <summary>The schemas of the tables, which each sweep reads again.</summary>
     public OutboxSchemas Schemas { get; } = new();
@@ -137,7 +133,7 @@ internal sealed class OutboxRelay(
                 Expect(source, name, []);
             }
 
-            if (Defaults.Has(DefaultCase.MySqlLockPerKey) && table.Dialect == SqlDialect.MySql)
+            if (table.Dialect == SqlDialect.MySql)
             {
                 var cleaning = MySqlKeys.CleanAsync(connection, limit.Token);
                 if (await Failures.OfAsync(cleaning).ConfigureAwait(false) is DbException failure

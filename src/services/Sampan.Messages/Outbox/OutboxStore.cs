@@ -1,5 +1,4 @@
 using System.Data.Common;
-using Sampan.Base;
 using Sampan.Messaging;
 
 namespace Sampan.Outbox;
@@ -20,22 +19,16 @@ internal sealed class OutboxStore(OutboxRelay relay)
     {
         var connection = transaction.Connection ?? throw new InvalidOperationException("The transaction has ended.");
         var (source, name) = await FindAsync(connection).ConfigureAwait(false);
-        var owner = source.TenantOf(name, connection);
-        foreach (var message in messages)
+        if (source.TenantOf(name, connection) is { } owner)
         {
-            if (owner is not null)
+            foreach (var message in messages)
             {
                 message.SetOwner(owner, isNew: source.IsNew(connection));
             }
-
-            message.SetShard(source is ShardedSource ? name : null);
         }
 
         var dialect = source.DialectOf(connection);
-        var table = new OutboxTable(connection, transaction, stop, dialect)
-        {
-            HasKeyRows = relay.Defaults.Has(DefaultCase.MySqlLockPerKey),
-        };
+        var table = new OutboxTable(connection, transaction, stop, dialect);
         string? schema = null;
         if (dialect == SqlDialect.Postgres)
         {
@@ -78,7 +71,7 @@ internal sealed class OutboxStore(OutboxRelay relay)
         return Find(connection) ?? throw new InvalidOperationException(
             $"No outbox was added for the database {connection.Database} at {connection.DataSource}, so its messages "
             + "would never be sent. The outbox reads the database that the application opens without a tenant, or all "
-            + "databases of a shard map. Call AddTransactions or AddOutbox for it.");
+            + "databases of a shard map. Call AddTransactions for it; a dialect of your own needs CreateOutboxSql.");
     }
 
     private (IOutboxSource Source, string Name)? Find(DbConnection connection)

@@ -31,12 +31,6 @@ internal sealed class OutboxTable(
     /// <summary>Executes other statements on the connection.</summary>
     public Sql Sql { get; } = new(connection, transaction, stop);
 
-    /// <summary>
-    /// Whether MySQL locks a row for each key. InnoDB can abort a transaction that waits for a new row, which never
-    /// happens with the shared locks.
-    /// </summary>
-    public bool HasKeyRows { get; init; }
-
     /// <summary>Whether a transaction can create the table. In other databases, that may commit it.</summary>
     public bool CreatesInTransaction => Dialect == SqlDialect.Postgres || Dialect == SqlDialect.Sqlite;
 
@@ -195,7 +189,7 @@ internal sealed class OutboxTable(
         {
             await Sql.ExecuteAsync(sql).ConfigureAwait(false);
         }
-        catch (DbException failure) when (Inbox.InboxTable.IsForbidden(failure))
+        catch (DbException failure) when (SqlTransactions.InboxTable.IsForbidden(failure))
         {
             throw new InvalidOperationException(
                 $"The user of the database may not create the table {table}. An administrator can run: {sql}; "
@@ -213,7 +207,7 @@ internal sealed class OutboxTable(
 
         if (Dialect == SqlDialect.MySql)
         {
-            await MySqlKeys.LockAsync(Sql, locks, HasKeyRows).ConfigureAwait(false);
+            await MySqlKeys.LockAsync(Sql, locks).ConfigureAwait(false);
         }
         else
         {

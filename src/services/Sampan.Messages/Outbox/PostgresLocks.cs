@@ -11,7 +11,6 @@ namespace Sampan.Outbox;
 /// <item>Transactional code takes all its locks in one call, so it never needs a topic that it already shares.</item>
 /// <item><see cref="MessageOutbox"/> locks at each send. Two transactions that share a topic and wait for it would
 /// deadlock, so only one of them gets the right to wait, and the other continues with the locks of keys.</item>
-/// <item>Version 0.2 locks a bucket exclusively. The shared lock keeps the order during an upgrade.</item>
 /// </list>
 /// </remarks>
 internal static class PostgresLocks
@@ -87,7 +86,6 @@ internal static class PostgresLocks
         [
             .. exclusive.Select(hash => $"pg_advisory_xact_lock({Sql.ListOf(hash)})"),
             .. shared.Select(hash => $"pg_advisory_xact_lock_shared({Sql.ListOf(hash)})"),
-            .. locks.Buckets.Select(bucket => $"pg_advisory_xact_lock_shared({Space}, {Sql.ListOf(bucket)})"),
             $"set_config('{Setting}', '{(held is null ? HasTopics : Sql.ListOf(held))}', true)",
         ];
 

@@ -51,7 +51,7 @@ internal sealed class RelayLock(SqlDialect dialect)
             $"do release_lock('{_name}'); set session wait_timeout = default, net_write_timeout = default");
 
     [SuppressMessage(
-        "Security", "CA5351", Justification = "Earlier releases compute this name with md5(), which MySQL 9.6 lacks.")]
+        "Security", "CA5351", Justification = "The hash only shortens a name, which all instances must share.")]
     private static string NameOf(string database) =>
         $"sampan_outbox.{Convert.ToHexStringLower(MD5.HashData(Encoding.UTF8.GetBytes(database)))}";
 }

@@ -27,17 +27,6 @@ internal sealed class SingleSource : IOutboxSource
     /// <inheritdoc/>
     public SqlDialect? Dialect { get; init; }
 
-    /// <summary>Reads the address at once, and throws if the driver is unknown.</summary>
-    public static SingleSource CreateChecked(IServiceProvider services, Func<IServiceProvider, DbConnection> connect)
-    {
-        using var scope = services.CreateScope();
-        using var connection = connect(scope.ServiceProvider);
-        _ = BuiltInDialects.Of(connection);
-        var source = new SingleSource(services, connect, connection.Database);
-        source._addresses.Add(connection);
-        return source;
-    }
-
     /// <inheritdoc/>
     public string? Find(DbConnection connection) => _addresses.Contains(connection) ? Names[0] : null;
 

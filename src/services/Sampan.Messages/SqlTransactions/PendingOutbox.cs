@@ -128,6 +128,12 @@ internal sealed class PendingOutbox(IServiceProvider services, SqlDialect dialec
 
     private async Task AddAsync(OutgoingMessage message)
     {
+        if (!dialect.HasOutbox)
+        {
+            throw new InvalidOperationException(
+                $"The transaction cannot send to {message.Topic}, because its dialect has no CreateOutboxSql.");
+        }
+
         var counting = Counter.IncrementAsync();
         if (await Failures.OfAsync(counting).ConfigureAwait(false) is { } failure)
         {

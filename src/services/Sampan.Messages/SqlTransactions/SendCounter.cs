@@ -1,7 +1,6 @@
 using System.Data;
 using System.Data.Common;
 using System.Globalization;
-using Sampan.Inbox;
 using Sampan.Outbox;
 
 namespace Sampan.SqlTransactions;
@@ -57,7 +56,7 @@ internal sealed class SendCounter(DbTransaction transaction, SqlDialect dialect,
     {
         if (_row is not null)
         {
-            await new InboxTable(dialect.Inbox).TryInsertAsync(transaction, _row, "0").ConfigureAwait(false);
+            await new InboxTable(dialect).TryInsertAsync(transaction, _row, "0").ConfigureAwait(false);
         }
 
         // MySQL accepts further statements after a commit by the code. Only the lack of this savepoint reveals it.

@@ -1,7 +1,6 @@
 using System.Data;
 using System.Data.Common;
 using Microsoft.Extensions.DependencyInjection;
-using Sampan.Inbox;
 using Sampan.Messaging;
 using Sampan.Outbox;
 using Sampan.Transactional;
@@ -18,7 +17,7 @@ internal sealed class SqlCall(
     AttemptScope? firstScope)
 {
     private readonly CurrentTransaction _current = services.GetRequiredService<CurrentTransaction>();
-    private readonly InboxSetup _setup = new(dialect.Inbox);
+    private readonly InboxSetup _setup = new(dialect);
 
     // The scope that has located the database, until the first attempt takes it. That saves a second context.
     private AttemptScope? _unusedScope = firstScope;
@@ -128,7 +127,12 @@ internal sealed class SqlCall(
         {
             if (work.Call is { } call)
             {
-                var gate = new InboxGate(call, dialect.Inbox, hasResult: !call.IsMessage);
+                if (work.Claim is { } claim)
+                {
+                    claim(await new InboxTable(dialect).ReadPlaceAsync(session.Transaction).ConfigureAwait(false));
+                }
+
+                var gate = new InboxGate(call, dialect, hasResult: !call.IsMessage);
                 var outcome = Refusal is null
                     ? await gate.EnterAsync(session.Transaction).ConfigureAwait(false)
                     : await gate.RefuseAsync(session.Transaction, Refusal).ConfigureAwait(false);
@@ -159,7 +163,7 @@ internal sealed class SqlCall(
         var messages = await outbox.FinishAsync().ConfigureAwait(false);
         if (work.Call is { IsUndo: false } call)
         {
-            answer = await new InboxGate(call, dialect.Inbox, hasResult: true)
+            answer = await new InboxGate(call, dialect, hasResult: true)
                 .StoreResultAsync(session.Transaction, answer).ConfigureAwait(false);
         }
 

@@ -1,7 +1,6 @@
 using System.Data;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
-using Sampan.Inbox;
 using Sampan.Transactional;
 
 namespace Sampan.SqlTransactions;

@@ -1,93 +1,112 @@
-using Sampan.Base;
-
 namespace Sampan.Inbox;
 
 /// <summary>
-/// Notices that one request, step or handler uses the same inbox twice. The inbox takes the second use for a duplicate,
-/// and skips its work. Any thread.
+/// The transactions that the application runs for one arrival of a call. The inbox has one record for the call, so it
+/// would skip a second transaction in the same database as a duplicate. Any thread.
 /// </summary>
-internal sealed class InboxUses(IServiceProvider services)
+internal sealed class InboxUses
 {
-    /// <summary>Explains a success that <see cref="HidesFailure"/> refuses.</summary>
-    public const string Unfinished = "The step reports success, although its inbox call has failed or was not awaited. "
-        + "Let the exception pass, or throw a SagaRefusedException in the work.";
-
-    // Guards the set.
+    // Guards the fields below, and the properties of the uses.
     private readonly Lock _gate = new();
-    private readonly HashSet<(string Place, string? Record)> _done = [];
+    private readonly List<Use> _uses = [];
+    private SagaAnswer? _refusal;
 
-    /// <summary>The services of the application.</summary>
-    public IServiceProvider Services => services;
-
-    /// <summary>Whether the last use has not answered, because it still runs or has thrown.</summary>
-    public bool IsOpen { get; set; }
-
-    /// <summary>
-    /// Asks the caller to repeat the whole call in a new scope, and returns whether it will. Null if it never does.
-    /// </summary>
-    public Func<Task<bool>>? TryAbandonAsync { private get; init; }
-
-    /// <summary>The conflict because of which the whole call is repeated, however its code ends.</summary>
-    public Exception? Conflict { get; private set; }
-
-    /// <summary>Returns the uses of a handler or a step in code, whose caller checks <see cref="Conflict"/>.</summary>
-    public static InboxUses Repeatable(IServiceProvider services) =>
-        new(services) { TryAbandonAsync = () => Task.FromResult(true) };
-
-    /// <summary>
-    /// Returns whether the whole call is repeated after a conflict. Its scoped services can keep what the failed work
-    /// has put into them, such as domain events, so the work must not run again with them.
-    /// </summary>
-    public async Task<bool> TryRepeatAsync(Exception conflict)
+    private enum UseState
     {
-        if (TryAbandonAsync is not null && await TryAbandonAsync().ConfigureAwait(false))
-        {
-            Conflict = conflict;
-        }
-
-        return Conflict is not null;
+        Running = 0,
+        Done = 1,
+        Failed = 2,
+        Refused = 3,
     }
 
-    /// <summary>Throws if the call is going to be repeated.</summary>
-    public void RequireNoConflict()
+    /// <summary>What the inboxes have done so far.</summary>
+    public InboxVerdict Verdict
     {
-        if (Conflict is not null)
+        get
         {
-            throw new InvalidOperationException(
-                "The transaction of the inbox had a conflict, so the whole call is repeated in a new scope.", Conflict);
+            lock (_gate)
+            {
+                return new InboxVerdict(
+                    HasCommit: _uses.Exists(use => use.State == UseState.Done),
+                    HasDoubt: _uses.Exists(use => use.State is UseState.Running or UseState.Failed),
+                    _refusal?.Reason);
+            }
         }
     }
 
-    /// <summary>Whether a refusal needs the undo of its step, because a failed commit can have succeeded.</summary>
-    public bool NeedsUndo => IsOpen
-        && SampanSagaExtensions.DefaultsOf(services).Has(DefaultCase.RefusalAfterUnknownOutcome);
-
-    /// <summary>Returns whether a success that the code reports now must count as an error.</summary>
-    public bool HidesFailure() =>
-        IsOpen && Mistakes.IsRefused(services, DefaultCase.SuccessAfterInboxError, Unfinished);
-
-    /// <summary>Adds a use that the inbox has answered as done. Throws or logs if it is a second one.</summary>
-    /// <param name="call">The call.</param>
-    /// <param name="place">The database, or the key.</param>
-    /// <param name="record">
-    /// Null if the work has run. Otherwise, it tells the record that was found from those in other schemas.
+    /// <summary>Runs a transaction, unless an earlier one has refused the call.</summary>
+    /// <param name="target">
+    /// The database as the application names it. A transaction with the target of a failed one is its retry.
     /// </param>
-    public void Add(SagaCall call, string place, string? record)
+    /// <param name="run">Runs the transaction, which passes its inbox to the action before it uses that inbox.</param>
+    public async Task<SagaAnswer> RunAsync(InboxPlace target, Func<Action<InboxPlace>, Task<SagaAnswer>> run)
+    {
+        var use = new Use(target);
+        lock (_gate)
+        {
+            if (_refusal is not null)
+            {
+                return _refusal;
+            }
+
+            _uses.RemoveAll(earlier => earlier.State == UseState.Failed && earlier.Target == target);
+            _uses.Add(use);
+        }
+
+        SagaAnswer? answer = null;
+        try
+        {
+            answer = await run(place => Claim(use, place)).ConfigureAwait(false);
+            return answer;
+        }
+        finally
+        {
+            End(use, answer);
+        }
+    }
+
+    private void Claim(Use use, InboxPlace place)
     {
         lock (_gate)
         {
-            // When the caller retries, both uses find the record, and the mistake must not pass then.
-            var isSecond = !_done.Add((place, record)) || _done.Contains((place, null));
-            if (record is null || !isSecond)
+            if (_uses.Exists(other => other != use && other.Place == place))
             {
-                return;
+                throw new InvalidOperationException(
+                    "The call is used twice in the same database, so its inbox would skip the second code as a "
+                    + "duplicate. Do all work for a database in one transaction. If the code belongs to two handlers, "
+                    + "mark both with [Transactional], or add .Group(\"NAME\") to one of them.");
+            }
+
+            use.Place = place;
+        }
+    }
+
+    private void End(Use use, SagaAnswer? answer)
+    {
+        lock (_gate)
+        {
+            if (answer is null)
+            {
+                use.State = UseState.Failed;
+            }
+            else if (answer.IsDone)
+            {
+                use.State = UseState.Done;
+            }
+            else
+            {
+                use.State = UseState.Refused;
+                _refusal ??= answer;
             }
         }
+    }
 
-        Mistakes.Report(
-            services,
-            DefaultCase.SecondInboxUse,
-            $"The inbox was called twice for {PlainText.Line(call.Key)}, and has skipped the second delegate as a "
-            + "duplicate. Do all work for a database in one call.");
+    private sealed class Use(InboxPlace target)
+    {
+        public InboxPlace Target => target;
+
+        public InboxPlace? Place { get; set; }
+
+        public UseState State { get; set; }
     }
 }

@@ -1,15 +1,15 @@
 using Sampan.Tenants;
-using static Sampan.Inbox.InboxTable;
+using static Sampan.Inbox.InboxStates;
 
 namespace Sampan.Inbox;
 
-/// <summary>Executes one call in the key-value store, by the rules of <see cref="InboxCall"/>.</summary>
+/// <summary>Executes one call in the key-value store, by the same rules as the inbox of a SQL database.</summary>
 /// <remarks>
 /// The transaction of the work also reads and writes the key <c>PREFIX STEP/ID[/TENANT]</c>. Its value has four lines:
 /// the format (1), the state, the tenant with its identity, and the JSON of the result.
 /// </remarks>
 internal sealed class KeyInbox(
-    SagaCall call, KeyValueStore store, Func<KeyTransaction, Task<SagaAnswer>> work, CancellationToken stop = default)
+    SagaCall call, KeyValueStore store, string prefix, TimeSpan retention, Func<KeyTransaction, Task<SagaAnswer>> work)
 {
     /// <summary>The shortest time for which a key is kept.</summary>
     public static readonly TimeSpan KeepMin = TimeSpan.FromDays(DaysKept);
@@ -17,12 +17,12 @@ internal sealed class KeyInbox(
     // A key lives this much longer, so that clocks may differ, and repeated calls renew it only once a day.
     private static readonly TimeSpan _margin = TimeSpan.FromDays(1);
 
-    private readonly DateTimeOffset _now = (store ?? throw new ArgumentNullException(nameof(store))).Time.GetUtcNow();
+    private readonly DateTimeOffset _now = store.Time.GetUtcNow();
     private bool _isRenewed;
     private string? _refusal;
 
-    // The revision of the key for which the last transaction has skipped the work.
-    private string? _duplicateOf;
+    /// <summary>Where the call is recorded.</summary>
+    public InboxPlace Place => new(KeyOf(call.Step), store);
 
     /// <summary>The latest transaction of the call. If the call is done, this one has committed.</summary>
     public KeyTransaction? LastTransaction { get; private set; }
@@ -33,21 +33,10 @@ internal sealed class KeyInbox(
             ? time
             : throw new ArgumentOutOfRangeException(name, $"The time is {time}; it must be 30 to 3,650 days.");
 
-    /// <summary>Adapts work that has no result.</summary>
-    public static Func<KeyTransaction, Task<SagaAnswer>> WithoutResult(SagaCall call, Func<KeyTransaction, Task> work)
+    /// <summary>Returns the answer of the work, or the answer that is recorded for an earlier call.</summary>
+    public async Task<SagaAnswer> ExecuteAsync(CancellationToken stop)
     {
-        ArgumentNullException.ThrowIfNull(work);
-        return async keys =>
-        {
-            await WorkResult.AwaitAsync(call, work(keys)).ConfigureAwait(false);
-            return SagaAnswer.Done;
-        };
-    }
-
-    /// <summary>Executes the call for an endpoint of steps, or for one of undos.</summary>
-    public async Task<SagaAnswer> ExecuteAsync(bool isUndo)
-    {
-        var answer = call.Begin(isUndo) is { } mistake ? SagaAnswer.Wrong(mistake) : null;
+        SagaAnswer? answer = null;
         while (answer is null)
         {
             try
@@ -64,12 +53,7 @@ internal sealed class KeyInbox(
             }
         }
 
-        if (answer.IsDone)
-        {
-            call.Uses?.Add(call, KeyOf(call.Step), _duplicateOf);
-        }
-
-        return call.Report(answer);
+        return answer;
     }
 
     private static SagaAnswer DoneWith(string? json) =>
@@ -89,7 +73,7 @@ internal sealed class KeyInbox(
         LastTransaction = keys;
         var found = await keys.GetAsync(KeyOf(call.Step)).ConfigureAwait(false);
         var (state, result) = Parse(found);
-        if (state is not null && !_isRenewed && found?.ExpiresAt < _now + call.KeepKeys)
+        if (state is not null && !_isRenewed && found?.ExpiresAt < _now + retention)
         {
             // This commits without the work, so the key also outlasts an undo that fails for weeks.
             _isRenewed = true;
@@ -115,7 +99,6 @@ internal sealed class KeyInbox(
                     ? await WorkAsync(keys, Undone).ConfigureAwait(false)
                     : SagaAnswer.Refused($"The step {call.Step} is confirmed.");
             case (Done, false) or (_, true):
-                _duplicateOf = FormattableString.Invariant($"{found?.Revision}");
                 return DoneWith(result);
             default:
                 return SagaAnswer.Refused($"The step {call.Step} was {state} by an earlier call.");
@@ -124,7 +107,6 @@ internal sealed class KeyInbox(
 
     private async Task<SagaAnswer> WorkAsync(KeyTransaction keys, string state)
     {
-        call.Attempts?.Begin(call);
         var result = call.WriteResult(await work(keys).ConfigureAwait(false));
         Write(keys, state, result);
         return DoneWith(result);
@@ -136,19 +118,19 @@ internal sealed class KeyInbox(
         if (call.FindStart() < (_now - KeepMin).UtcDateTime)
         {
             throw new InvalidOperationException(
-                $"The saga {call.Saga} began more than {DaysKept} days ago, and its key in {call.KeyPrefix} may have "
+                $"The saga {call.Saga} began more than {DaysKept} days ago, and its key in {prefix} may have "
                 + $"expired. So it is unknown whether the step {call.Step} must be undone.");
         }
     }
 
     // The step comes first, so that a role can be limited to its own steps and topics.
     private string KeyOf(string step) =>
-        $"{call.KeyPrefix}{Uri.EscapeDataString(step)}/{Uri.EscapeDataString(call.Saga)}"
+        $"{prefix}{Uri.EscapeDataString(step)}/{Uri.EscapeDataString(call.Saga)}"
         + (call.IdOwner is { } tenant ? $"/{Uri.EscapeDataString(tenant.Name)}" : string.Empty);
 
     private void Write(KeyTransaction keys, string state, string? result = null) => keys.Write(
         KeyWrite.Put(KeyOf(call.Step), $"1\n{state}\n{Uri.EscapeDataString($"{call.IdOwner}")}\n{result}")
-            .ExpireAfter(call.KeepKeys + _margin));
+            .ExpireAfter(retention + _margin));
 
     // The key of a deleted tenant does not count for a new one with the same name.
     private (string? State, string? Result) Parse(KeyValue? found) => found?.Value.ToString().Split('\n', 4) switch

@@ -14,10 +14,10 @@ internal readonly record struct CallOutcome(CallResult Result, string Reason)
     /// <summary>Whether the request could not be created, which says nothing about the service.</summary>
     public bool IsLocal { get; init; }
 
-    /// <summary>Whether the service asks for the same request again, because its transaction had a conflict.</summary>
+    /// <summary>Whether a service of version 0.4 asks for the same request again, because of a conflict.</summary>
     public bool HasConflict { get; init; }
 
-    /// <summary>Whether a service with an inbox has answered without it.</summary>
+    /// <summary>Whether a service of version 0.4 has an inbox, but has answered without it.</summary>
     public bool SkipsInbox { get; init; }
 
     /// <summary>

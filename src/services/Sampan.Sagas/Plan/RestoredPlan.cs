@@ -21,7 +21,7 @@ internal static class RestoredPlan
 
     /// <summary>Returns the record of a restored saga that an operator continues.</summary>
     public static SagaRecord Continue(SagaRecord record, SagaAction action) =>
-        record with { Format = 3, Behind = true, Unverified = action == SagaAction.Retry };
+        record with { Behind = true, Unverified = action == SagaAction.Retry };
 
     /// <summary>Returns the record without its marks once the outcome of the saga is decided.</summary>
     public static SagaRecord Settle(SagaRecord record) =>

@@ -22,13 +22,10 @@ internal sealed record EndedSaga
     /// <summary>What an operator last requested.</summary>
     public SagaRequest? Operator { get; init; }
 
-    /// <summary>A hash of the input, so that an ID is not used for another request.</summary>
-    public string Input { get; init; } = string.Empty;
+    /// <summary>The hash in a result without <see cref="Values"/>; see <see cref="Earlier.EarlierInputs"/>.</summary>
+    public string? Input { get; init; }
 
-    /// <summary>
-    /// A hash of the values of the input (<see cref="InputValues"/>). Earlier releases only write and compare
-    /// <see cref="Input"/>.
-    /// </summary>
+    /// <summary>The hash of <see cref="InputValues"/>, so that an ID is not used for another request.</summary>
     public string? Values { get; init; }
 
     /// <inheritdoc cref="SagaRecord.Tenant"/>
@@ -57,7 +54,6 @@ internal sealed record EndedSaga
         State = record.State,
         Reason = record.Reason,
         Operator = record.Operator,
-        Input = SagaJson.HashOf(record.Input),
         Values = InputValues.HashOf(identity),
         Tenant = record.Tenant,
         Id = record.Id,

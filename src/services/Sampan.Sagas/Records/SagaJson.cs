@@ -1,5 +1,4 @@
 using System.Runtime.InteropServices;
-using System.Security.Cryptography;
 using System.Text.Encodings.Web;
 using System.Text.Json;
 using System.Text.Json.Serialization;
@@ -15,7 +14,7 @@ namespace Sampan.Records;
 [JsonSerializable(typeof(JsonElement))]
 internal sealed partial class SagaJson : JsonSerializerContext
 {
-    /// <summary>The newest format of records that this version reads.</summary>
+    /// <summary>The format of new records, and the newest one that this version reads.</summary>
     public const int Format = 3;
 
     /// <summary>The size of the input and all results of a saga together.</summary>
@@ -34,12 +33,6 @@ internal sealed partial class SagaJson : JsonSerializerContext
         DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull,
         Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping,
     });
-
-    /// <summary>
-    /// Distinguishes the inputs of sagas with the same ID. Programs and the cluster escape different characters.
-    /// </summary>
-    public static string HashOf(JsonElement input) => Convert.ToHexStringLower(
-        SHA256.HashData(JsonSerializer.SerializeToUtf8Bytes(input, Readable.JsonElement)).AsSpan(0, 8));
 
     /// <summary>Reads an open saga; null if the value is not one, because any client can write the key.</summary>
     public static SagaRecord? ParseOpen(EtcdKeyValue key) => RecordReader.Read(key, Readable.SagaRecord, record =>

@@ -76,7 +76,7 @@ internal sealed record SagaRecord
     /// <summary>The signals that have ended a wait, by the names of their steps.</summary>
     public Dictionary<string, SagaSignal>? Signals { get; init; }
 
-    /// <summary>The latest calls that are over. Instances of release 0.3 add none.</summary>
+    /// <summary>The latest calls that are over.</summary>
     public IReadOnlyList<PastCall>? Calls { get; init; }
 
     /// <summary>How often the current call had failed when <see cref="Error"/> was written.</summary>
@@ -88,7 +88,7 @@ internal sealed record SagaRecord
 
     /// <summary>
     /// Whether the steps were undone, so that only the step at the end is left. <see cref="State"/> is then
-    /// <see cref="SagaState.Running"/>, because earlier releases report the undo of a step without one as damage.
+    /// <see cref="SagaState.Running"/>, because a record that undoes a step without an undo counts as damaged.
     /// </summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool Undone { get; init; }
@@ -109,18 +109,9 @@ internal sealed record SagaRecord
     [JsonExtensionData]
     public Dictionary<string, JsonElement>? More { get; set; }
 
-    /// <summary>Returns the oldest format for these steps, so that earlier releases execute all they can.</summary>
-    public static int FormatOf(IReadOnlyList<SagaStepRecord> steps) =>
-        steps.Any(step => step.Confirm || step.Item is not null || step == SagaStepRecord.Empty) ? 3
-        : steps.Any(step => step.Result || step.Finally || step.Wait is not null) ? 2 : 1;
-
     /// <summary>Returns this record with the result of the current step, if there is one.</summary>
     public SagaRecord With(JsonElement? result) => result is { } value
-        ? this with
-        {
-            Format = Math.Max(Format, 2),
-            Results = new(Results ?? [], StringComparer.Ordinal) { [Call] = value },
-        }
+        ? this with { Results = new(Results ?? [], StringComparer.Ordinal) { [Call] = value } }
         : this;
 
     /// <summary>Returns this record with a further call that is over.</summary>

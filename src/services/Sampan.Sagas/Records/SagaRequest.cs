@@ -10,8 +10,7 @@ internal sealed record SagaRequest
     public SagaAction Action { get; init; }
 
     /// <summary>
-    /// With <see cref="SagaAction.Undo"/>: the current step has no effect, so only the earlier ones are undone. This is
-    /// not an action of its own, because earlier releases cannot read a record that contains an unknown action.
+    /// With <see cref="SagaAction.Undo"/>: the current step has no effect, so only the earlier ones are undone.
     /// </summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool NoEffect { get; init; }

@@ -13,7 +13,7 @@ internal interface ISagaCalls
     /// <summary>Whether a step waits for a signal.</summary>
     bool HasWaits => false;
 
-    /// <summary>Whether <see cref="CallOutcome.AfterLostAnswer"/> applies.</summary>
+    /// <summary>Whether <see cref="CallOutcome.AfterLostAnswer"/> applies. DTM has rules of its own.</summary>
     bool DoubtsRefusedRetries => false;
 
     /// <summary>Whether services refuse a step that was undone, which <see cref="RestoredPlan"/> needs.</summary>

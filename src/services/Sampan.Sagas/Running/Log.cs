@@ -29,11 +29,8 @@ internal static partial class Log
     [LoggerMessage(20008, LogLevel.Warning, "no saga {Saga} runs here, because the cluster does not answer: {Reason}")]
     public static partial void ClusterMissing(ILogger logger, string saga, string reason);
 
-    [LoggerMessage(20009, LogLevel.Warning, "an input of the saga {Saga} is stored without {Loss}")]
-    public static partial void PartialInput(ILogger logger, string saga, string loss);
-
-    [LoggerMessage(20010, LogLevel.Warning, "{Subject} loses {Loss}")]
-    public static partial void UnreadValue(ILogger logger, string subject, string loss);
+    [LoggerMessage(20010, LogLevel.Warning, "the result of a step loses {Loss}")]
+    public static partial void PartialResult(ILogger logger, string loss);
 
     [LoggerMessage(
         20011,
@@ -46,8 +43,8 @@ internal static partial class Log
         20012, LogLevel.Warning, "the saga {Saga} {Id} began before these steps were added, so it skips them: {Steps}")]
     public static partial void StepsSkipped(ILogger logger, string saga, string id, string steps);
 
-    [LoggerMessage(20013, LogLevel.Error, "{Mistake}")]
-    public static partial void Mistake(ILogger logger, string mistake);
+    [LoggerMessage(20013, LogLevel.Error, "the answer of {Path} does not count, because {Reason}")]
+    public static partial void AnswerCorrected(ILogger logger, string path, string reason);
 
     [LoggerMessage(20014, LogLevel.Error, "a transaction has committed for the saga {Saga} {Id}, but {Problem}")]
     public static partial void OrderRejected(ILogger logger, string saga, string id, string problem);

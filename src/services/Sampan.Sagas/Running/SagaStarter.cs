@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Text.Json;
+using Sampan.Earlier;
 using Sampan.Records;
 using Sampan.Tenants;
 
@@ -28,8 +29,7 @@ internal sealed class SagaStarter(SagaContext context, SagaHost host)
         // An ID of the caller can return later for another saga, so the services see only the UUID.
         var record = new SagaRecord
         {
-            // Earlier releases would call the steps without the tenant, and store a result that all tenants share.
-            Format = tenant is null ? SagaRecord.FormatOf(steps) : 3,
+            Format = SagaJson.Format,
             Uuid = Guid.CreateVersion7(time.GetUtcNow()).ToString(),
             Steps = steps,
             Input = input,
@@ -124,8 +124,7 @@ internal sealed class SagaStarter(SagaContext context, SagaHost host)
 
     private bool HasAnotherInput(SagaStart start, JsonElement input) => start switch
     {
-        { Ended: { Values: null } ended } =>
-            !string.Equals(ended.Input, SagaJson.HashOf(input), StringComparison.Ordinal),
+        { Ended: { Values: null } ended } => !EarlierInputs.Matches(ended, input),
         { Ended: { } ended } => !string.Equals(ended.Values, ValuesOf(input), StringComparison.Ordinal),
         { Open: { } open } => !string.Equals(ValuesOf(open.Input), ValuesOf(input), StringComparison.Ordinal),
         _ => false,

@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using System.Diagnostics.CodeAnalysis;
 using System.Text.Json;
-using Sampan.Inbox;
 using Sampan.Plan;
 using Sampan.Records;
 using Sampan.Steps;
@@ -33,11 +32,8 @@ internal sealed class StepCalls(
     /// <summary>Gets the tenant of each call; null outside of an application.</summary>
     public CurrentTenant? Tenants { get; init; }
 
-    /// <summary>Is told when the work of the inbox begins; null outside of an application.</summary>
-    public InboxAttempts? Attempts { get; init; }
-
     /// <inheritdoc/>
-    public bool DoubtsRefusedRetries { get; init; }
+    public bool DoubtsRefusedRetries => true;
 
     /// <summary>Returns what the input type loses of a stored input; null if it reads all values.</summary>
     public Func<JsonElement, string?> FindLoss { get; init; } = _ => null;
@@ -96,7 +92,6 @@ internal sealed class StepCalls(
             Outcome = step.Finally ? new(record.Id ?? saga.Id, end, record.Reason) { Results = results } : null,
             Json = Json,
             Tenant = tenant,
-            Attempts = Attempts,
         };
         using var entered = Tenants?.Restore(tenant);
         using var span = Baggage.StartSpan(

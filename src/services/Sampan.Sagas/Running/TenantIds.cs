@@ -7,7 +7,7 @@ namespace Sampan.Running;
 
 /// <summary>Finds the saga that a tenant means with an ID. Any thread.</summary>
 /// <remarks>
-/// The first saga with an ID has that ID as its key, where earlier releases and operators look for it. If another
+/// The first saga with an ID has that ID as its key, where operators look for it. If another
 /// tenant uses the ID at the same time, its saga has the key <c>ID@TENANT</c>. A tenant never has both:
 /// <list type="number">
 /// <item>A start with the first key requires that the tenant's second key is free.</item>

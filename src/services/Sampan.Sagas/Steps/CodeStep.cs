@@ -3,7 +3,6 @@ using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using Grpc.Core;
 using Microsoft.Extensions.DependencyInjection;
-using Sampan.Base;
 using Sampan.Inbox;
 using Sampan.Plan;
 using Sampan.Transactional;
@@ -24,32 +23,6 @@ internal sealed class CodeStep<
     /// <inheritdoc/>
     public async Task<CallOutcome> CallAsync(JsonElement input, SagaCall call, CancellationToken stop)
     {
-        if (_transactional is not null)
-        {
-            return await CallOnceAsync(input, call, stop).ConfigureAwait(false);
-        }
-
-        for (var attempt = 1; ; attempt++)
-        {
-            var uses = call.Uses = InboxUses.Repeatable(services);
-            var outcome = await CallOnceAsync(input, call, stop).ConfigureAwait(false);
-            if (uses.Conflict is null)
-            {
-                return outcome;
-            }
-
-            if (attempt == AttemptPlan.AttemptsMax)
-            {
-                return new CallOutcome(CallResult.Unknown, uses.Conflict.GetBaseException().Message);
-            }
-        }
-    }
-
-    private async Task<CallOutcome> CallOnceAsync(JsonElement input, SagaCall call, CancellationToken stop)
-    {
-        SagaAnswer? inbox = null;
-        var hasEffect = false;
-        call.Answered = answer => (inbox, hasEffect) = (answer.After(inbox), hasEffect || answer.IsDone);
         var running = RunAsync(input, call, stop);
         await ((Task)running).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         stop.ThrowIfCancellationRequested();
@@ -57,30 +30,15 @@ internal sealed class CodeStep<
             ? await running.ConfigureAwait(false)
             : OutcomeOf(running.Exception?.GetBaseException());
 
-        // The checks below are for steps that call the inbox themselves.
-        if (call.Uses is not { Conflict: null } uses)
+        // A step that runs transactions itself can catch their exceptions.
+        if (call.Uses.Verdict.Correct(outcome) is not { } corrected)
         {
             return outcome;
         }
 
-        if (outcome.Result == CallResult.Refused && inbox is { IsDone: true }
-            && Mistakes.IsRefused(uses.Services, DefaultCase.RefusalAfterDone, RefusalHeader.Dispute))
-        {
-            return new CallOutcome(CallResult.Disputed, RefusalHeader.Dispute);
-        }
-
-        if (outcome.Result == CallResult.Done && uses.HidesFailure())
-        {
-            return new CallOutcome(CallResult.Unknown, InboxUses.Unfinished);
-        }
-
-        outcome = uses.NeedsUndo ? outcome.AfterLostAnswer(HasUndo) : outcome;
-
-        // The step can ignore the answer of its inbox.
-        return inbox is not { IsDone: false } || (outcome.Result == CallResult.Refused && !hasEffect) ? outcome
-            : inbox.Code == 422 ? RefusalHeader.OutcomeOf(
-                inbox.Reason, inbox.WasChecked && !HasUndo && outcome.Result != CallResult.Refused)
-            : OutcomeOf(inbox, call);
+        return corrected.Result == CallResult.RefusedInPart
+            ? RefusalHeader.OutcomeOf(corrected.Reason, needsOperator: !HasUndo)
+            : corrected;
     }
 
     private static CallOutcome OutcomeOf(Exception? failure) => failure switch
@@ -92,7 +50,7 @@ internal sealed class CodeStep<
         _ => new CallOutcome(CallResult.Unknown, failure?.Message ?? "the step was canceled"),
     };
 
-    private static CallOutcome OutcomeOf(SagaAnswer answer, SagaCall call) => answer.Code switch
+    private static CallOutcome OutcomeOf(SagaAnswer answer, SagaCall call) => answer.Status switch
     {
         200 => new CallOutcome(CallResult.Done, string.Empty)
         {

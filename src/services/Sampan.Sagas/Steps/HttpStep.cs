@@ -2,6 +2,7 @@ using System.Net;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Sampan.Earlier;
 using Sampan.Inbox;
 using Sampan.Plan;
 using Sampan.Transactional;
@@ -58,7 +59,7 @@ internal sealed class HttpStep(
         {
             Content = new StringContent(json, Encoding.UTF8, "application/json"),
         };
-        request.Headers.TryAddWithoutValidation(ConflictHeader.Name, ConflictHeader.Value);
+        request.Headers.TryAddWithoutValidation(EarlierHeaders.Conflict, EarlierHeaders.Repeat);
         request.Headers.TryAddWithoutValidation(SagaCall.HeaderName, call.Key);
         if (call.Tenant is { } tenant)
         {
@@ -121,7 +122,7 @@ internal sealed class HttpStep(
 
     private async Task<CallOutcome> ReadAsync(HttpResponseMessage response, CancellationToken stop)
     {
-        if (response.Headers.Contains(ConflictHeader.Name) && response.StatusCode == HttpStatusCode.Conflict)
+        if (response.Headers.Contains(EarlierHeaders.Conflict) && response.StatusCode == HttpStatusCode.Conflict)
         {
             var address = HttpCall.AddressOf(response.RequestMessage);
             return new CallOutcome(CallResult.Unknown, $"the transactions of {address} keep conflicting")
@@ -138,7 +139,8 @@ internal sealed class HttpStep(
 
         if (response.IsSuccessStatusCode)
         {
-            if (response.Headers.Contains(RefusalHeader.EarlyName) && response.Content.Headers.ContentLength is null)
+            // A service that fails after it has sent the status can only break off the body.
+            if (response.Content.Headers.ContentLength is null)
             {
                 var reading = requests.HasResult
                     ? response.Content.LoadIntoBufferAsync(AnswerBytesMax, stop)
@@ -156,12 +158,12 @@ internal sealed class HttpStep(
         return status switch
         {
             422 when response.Headers.Contains(RefusalHeader.DisputedName) =>
-                new CallOutcome(CallResult.Disputed, RefusalHeader.Dispute),
-            422 when requests.Undo is not null && response.Headers.Contains(RefusalHeader.UndoName) =>
+                new CallOutcome(CallResult.Disputed, InboxVerdict.Dispute),
+            422 when requests.Undo is not null && response.Headers.Contains(EarlierHeaders.Undo) =>
                 new CallOutcome(CallResult.RefusedInPart, reason.Length > 0 ? reason : $"{url} refused"),
             422 => new CallOutcome(CallResult.Refused, reason.Length > 0 ? reason : $"{url} refused")
             {
-                SkipsInbox = response.Headers.Contains(RefusalHeader.EarlyName),
+                SkipsInbox = response.Headers.Contains(EarlierHeaders.Early),
             },
             409 or 425 => new CallOutcome(
                 CallResult.Busy, $"{answer}; {status} means that an earlier call still runs, and 422 refuses a step"),

@@ -2,10 +2,9 @@ using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using Microsoft.AspNetCore.Http.Json;
 using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
-using Sampan.Base;
 using Sampan.Records;
+using Sampan.Transactional;
 
 namespace Sampan.Steps;
 
@@ -23,29 +22,16 @@ internal sealed record ResultType(Func<JsonElement, JsonElement> Read, Func<Json
     {
         var json = SampanSagaExtensions.TypeOf<TResult>(provider);
         SagaInput<TResult>.RequireNoFields($"The result of the step \"{step}\"", json);
-        var logger = provider.GetRequiredService<ILoggerFactory>().CreateLogger("Sampan.Sagas");
-        LossWarnings.ReportUnread(provider, logger, $"the result of the step {step}", json);
+        LossWarnings.RequireReadable($"the result of the step {step}", json);
+
+        // Otherwise, any object would be read as a result with default values, such as an envelope.
+        var strict = JsonOf<TResult>(StrictJson.From(json.Options));
         return new ResultType(
             answer => JsonElement.Parse(
                 JsonSerializer.SerializeToUtf8Bytes(
-                    Checked(answer).Deserialize(json) ?? throw new JsonException("it is null"), json),
+                    answer.Deserialize(strict) ?? throw new JsonException("it is null"), json),
                 new JsonDocumentOptions { MaxDepth = SagaJson.ResultDepthMax }),
             SagaInput<TResult>.ForResult(step, json).FindLoss);
-
-        // The serializer reads any object as a result with default values, such as an envelope or a SagaAnswer.
-        JsonElement Checked(JsonElement answer)
-        {
-            if (IsEnvelope(answer, json))
-            {
-                Inbox.Mistakes.Report(
-                    provider,
-                    DefaultCase.AnswerWithoutResult,
-                    $"The answer of {step} lacks the properties of {typeof(TResult).Name}. Return the answer of the "
-                    + "inbox itself, without Ok(...) or an envelope.");
-            }
-
-            return answer;
-        }
     }
 
     /// <summary>Returns the JSON options of an application's endpoints.</summary>
@@ -58,20 +44,5 @@ internal sealed record ResultType(Func<JsonElement, JsonElement> Read, Func<Json
         options ??= _defaults;
         options.MakeReadOnly();
         return (JsonTypeInfo<TValue>)options.GetTypeInfo(typeof(TValue));
-    }
-
-    private static bool IsEnvelope(JsonElement answer, JsonTypeInfo type)
-    {
-        var wanted = type.Properties.Select(one => one.Name).ToHashSet(StringComparer.OrdinalIgnoreCase);
-        var members = MembersOf(answer);
-        var known = members.Count(member => wanted.Contains(member.Name));
-        var isOfInbox = members is [{ Name: "status" or "Status" }, { Name: "reason" or "Reason" }];
-        return known < Math.Min(wanted.Count, members.Length)
-            && type.PolymorphismOptions is null && !type.Properties.Any(one => one.IsExtensionData)
-            && (known == 0 || isOfInbox || members.Any(outer => !wanted.Contains(outer.Name)
-                && MembersOf(outer.Value).Count(inner => wanted.Contains(inner.Name)) > known));
-
-        static JsonProperty[] MembersOf(JsonElement value) =>
-            value.ValueKind == JsonValueKind.Object ? [.. value.EnumerateObject()] : [];
     }
 }

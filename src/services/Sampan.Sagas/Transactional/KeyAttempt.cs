@@ -12,9 +12,19 @@ internal sealed class KeyAttempt(KeyTransaction keys, KeyOrders orders) : Runnin
     /// <summary>The transaction.</summary>
     public KeyTransaction Keys => keys;
 
+    /// <summary>Whether the transaction is in the store where <see cref="KeyOrders"/> looks for orders.</summary>
+    public required bool AcceptsOrders { get; init; }
+
     /// <inheritdoc/>
     public override Task<bool> TryAddAsync(SagaOrder order) => TryRunAsync(() =>
     {
+        if (!AcceptsOrders)
+        {
+            throw new InvalidOperationException(
+                $"Only the store of AddTransactions can start or signal the saga {order.Name}, but this transaction "
+                + "is in the store of WithStore. Send a message whose handler does it.");
+        }
+
         if (orders.Record is { } record)
         {
             _afterCommit.Add(() => record(order));

@@ -30,20 +30,22 @@ internal sealed class KeyLoop(IServiceProvider services, KeyValueStore store, st
     {
         Resolve(work.Isolation);
         await _current.RequireNoneAsync(AttemptPlan.Nested).ConfigureAwait(false);
+        var target = work.Store ?? store;
         List<KeyAttempt> attempts = [];
         KeyTransaction? committed = null;
         try
         {
             if (work.Call is not { } call)
             {
-                var result = await store.TransactAsync(AttemptAsync, cancellation: stop).ConfigureAwait(false);
+                var result = await target.TransactAsync(AttemptAsync, cancellation: stop).ConfigureAwait(false);
                 committed = attempts[^1].Keys;
                 return result;
             }
 
             // After a conflict with a copy of the call, the last transaction does not run the code.
-            var inbox = new KeyInbox(call.WithInboxKeys(inboxPrefix, retention), store, AttemptAsync, stop);
-            var answer = await inbox.ExecuteAsync(call.IsUndo).ConfigureAwait(false);
+            var inbox = new KeyInbox(call, target, work.InboxPrefix ?? inboxPrefix, retention, AttemptAsync);
+            work.Claim?.Invoke(inbox.Place);
+            var answer = await inbox.ExecuteAsync(stop).ConfigureAwait(false);
             committed = answer.IsDone ? inbox.LastTransaction : null;
             return answer;
         }
@@ -54,7 +56,7 @@ internal sealed class KeyLoop(IServiceProvider services, KeyValueStore store, st
 
         Task<SagaAnswer> AttemptAsync(KeyTransaction keys)
         {
-            attempts.Add(new KeyAttempt(keys, _orders));
+            attempts.Add(new KeyAttempt(keys, _orders) { AcceptsOrders = target == store });
             return CallAsync(work, attempts[^1]);
         }
     }

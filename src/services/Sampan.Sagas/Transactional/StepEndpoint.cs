@@ -4,7 +4,6 @@ using System.Text.Json.Serialization.Metadata;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Json;
 using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using Sampan.Steps;
 
@@ -26,8 +25,7 @@ internal sealed class StepEndpoint<
             StrictJson.From(services.GetRequiredService<IOptions<JsonOptions>>().Value.SerializerOptions));
         var subject = $"input of the step {typeof(TStep).Name}";
         SagaInput<T>.RequireNoFields($"The {subject}", _json);
-        var logger = services.GetRequiredService<ILoggerFactory>().CreateLogger("Sampan.Sagas");
-        LossWarnings.ReportUnread(services, logger, $"the {subject}", _json);
+        LossWarnings.RequireReadable($"the {subject}", _json);
     }
 
     /// <summary>Answers a request.</summary>
@@ -40,7 +38,7 @@ internal sealed class StepEndpoint<
     private async Task<SagaAnswer> CallAsync(HttpContext http)
     {
         var call = SagaCall.Read(http);
-        if (call.FindMistake(call.IsUndo) is { } mistake)
+        if (call.Problem is { } mistake)
         {
             return SagaAnswer.Wrong(mistake);
         }

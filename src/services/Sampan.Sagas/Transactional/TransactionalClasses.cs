@@ -1,6 +1,7 @@
 using System.Data;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
+using Sampan.Inbox;
 using Sampan.Tenants;
 
 namespace Sampan.Transactional;
@@ -22,6 +23,7 @@ internal static class TransactionalClasses
         }
 
         SampanSagaExtensions.AddWorkContext(services);
+        RefusalResponses.AddTo(services);
         services.AddLogging().TryAddScoped<CallerScope>();
         return services
             .AddKeyedSingleton(typeof(TDatabase), (provider, _) => create(provider))

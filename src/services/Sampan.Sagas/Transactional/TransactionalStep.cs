@@ -44,9 +44,8 @@ internal sealed class TransactionalStep<
             return Task.FromResult(SagaAnswer.Wrong(mistake));
         }
 
-        var shown = call.WithoutInbox();
         var work = new UnitOfWork(
-            call, _isolation, (scope, end) => InvokeAsync(scope.Create<TStep>(), read(), shown, end))
+            call, _isolation, (scope, end) => InvokeAsync(scope.Create<TStep>(), read(), call, end))
         {
             Name = typeof(TStep).Name,
             Caller = caller,

@@ -1,4 +1,5 @@
 using System.Data;
+using Sampan.Inbox;
 
 namespace Sampan.Transactional;
 
@@ -20,6 +21,18 @@ internal sealed class UnitOfWork(
 
     /// <summary>The services of the request or the job that has begun the work; null in a handler or a saga.</summary>
     public IServiceProvider? Caller { get; init; }
+
+    /// <summary>The key-value store; null for that of <c>AddTransactions</c>.</summary>
+    public KeyValueStore? Store { get; init; }
+
+    /// <summary>The beginning of the inbox's keys; null for that of <c>AddTransactions</c>.</summary>
+    public string? InboxPrefix { get; init; }
+
+    /// <summary>
+    /// Gets the inbox before it is used, and throws if other code has used it for the call. Null if the call has no
+    /// other code.
+    /// </summary>
+    public Action<InboxPlace>? Claim { get; init; }
 
     /// <summary>Runs the code once.</summary>
     public Task<SagaAnswer> RunAsync(AttemptScope scope, CancellationToken stop) => code(scope, stop);

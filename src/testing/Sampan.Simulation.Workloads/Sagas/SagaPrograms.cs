@@ -176,7 +176,7 @@ internal sealed class SagaPrograms : ILeaseClients
         var record = new SagaRecord
         {
             Uuid = uuid,
-            Format = SagaRecord.FormatOf(steps),
+            Format = SagaJson.Format,
             Steps = steps,
             Input = JsonElement.Parse("30"),
             At = now,

@@ -2,7 +2,7 @@ using Sampan.Plan;
 
 namespace Sampan.Simulation.Sagas;
 
-/// <summary>The calls that took effect in the services. It has the rules of <see cref="SagaInbox"/>.</summary>
+/// <summary>The calls that took effect in the services. It has the rules of the real inbox.</summary>
 internal sealed class SimulatedInbox
 {
     private readonly Dictionary<(string Saga, string Step), InboxState> _rows = [];

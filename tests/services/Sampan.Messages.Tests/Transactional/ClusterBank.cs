@@ -1,7 +1,7 @@
 using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
-using Sampan.Sagas.EntityFrameworkCore.Tests.Fixture;
+using Sampan.Messages.Tests.Fixture;
 using Sampan.Sagas.Tests.Fixture;
 using Sampan.TestSupport;
 
@@ -17,8 +17,6 @@ internal sealed class ClusterBank(SharedQueue queue, Bank bank) : IAsyncDisposab
     public LogLines Log { get; } = new();
 
     public string Prefix { get; init; } = $"{Guid.NewGuid():N}-";
-
-    public string Defaults { get; init; } = "0.3";
 
     public Action<SampanTransactionOptions>? Configure { get; init; }
 

@@ -2,8 +2,8 @@ using System.Data;
 using System.Data.Common;
 using System.Globalization;
 using Microsoft.Extensions.DependencyInjection;
+using Sampan.Messages.Tests.Fixture;
 using Sampan.Outbox;
-using Sampan.Sagas.EntityFrameworkCore.Tests.Fixture;
 using Sampan.SqlTransactions;
 using Sampan.TestSupport;
 

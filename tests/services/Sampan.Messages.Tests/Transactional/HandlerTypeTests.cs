@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using System.Data;
 using Microsoft.Extensions.DependencyInjection;
-using Sampan.Sagas.EntityFrameworkCore.Tests.Fixture;
+using Sampan.Messages.Tests.Fixture;
 using Sampan.TestSupport;
 
 namespace Sampan.Messages.Tests.Transactional;
@@ -13,13 +13,11 @@ public sealed class HandlerTypeTests(Databases databases, SharedQueue queue) : I
 {
     private readonly ConcurrentQueue<string> _calls = [];
 
-    [Theory]
-    [InlineData("0.3", "ledger Refunded, ledger Event, mail Refunded")]
-    [InlineData("0.4", "ledger Refunded, ledger Event, mail Refunded, mail Event")]
-    public async Task A_handler_of_a_derived_class_takes_no_message_from_the_ledger(string defaults, string calls)
+    [Fact]
+    public async Task A_handler_of_a_derived_class_takes_no_message_from_the_ledger()
     {
         var bank = await databases.CreateAsync(Access.SqliteContext);
-        await using var app = new ClusterBank(queue, bank) { Defaults = defaults };
+        await using var app = new ClusterBank(queue, bank);
         await app.StartAsync(services =>
         {
             services.AddSingleton(_calls).AddMessageHandler<Event, Ledger<Event>>("payments");
@@ -33,7 +31,8 @@ public sealed class HandlerTypeTests(Databases databases, SharedQueue queue) : I
         await SendAsync(app, new Event(0), id: "18");
 
         await Poll.UntilAsync(() => _calls.Count(call => call is "ledger Event") == 2);
-        Assert.StartsWith($"{calls}, mail Refunded", string.Join(", ", _calls), StringComparison.Ordinal);
+        Assert.Equal(
+            ["ledger Refunded", "ledger Event", "mail Refunded", "mail Event", "mail Refunded"], _calls.Take(5));
         Assert.Equal("160", await bank.ReadBalanceAsync());
     }
 
@@ -51,7 +50,7 @@ public sealed class HandlerTypeTests(Databases databases, SharedQueue queue) : I
 
         var dead = Assert.Single(await queue.ReadAsync($"{app.Prefix}payments.{app.Prefix}bank.dead", 1));
         var error = System.Text.Encoding.UTF8.GetString(dead.Headers.GetLastBytes("sampan-error"));
-        Assert.Contains("would skip the work of OwnInbox", error, StringComparison.Ordinal);
+        Assert.Contains("mark both with [Transactional]", error, StringComparison.Ordinal);
     }
 
     [Theory]
@@ -104,10 +103,10 @@ public sealed class HandlerTypeTests(Databases databases, SharedQueue queue) : I
             calls.Enqueue($"mail {typeof(T).Name}");
     }
 
-    private sealed class OwnInbox(BankContext bank) : IMessageHandler<Refunded>
+    private sealed class OwnInbox(Transactions<BankContext> transactions) : IMessageHandler<Refunded>
     {
         public Task HandleAsync(ReceivedMessage<Refunded> message, CancellationToken stop) =>
-            message.Inbox.RunOnceAsync(bank, () => Task.CompletedTask);
+            transactions.RunAsync(message.Inbox, (BankContext _) => Task.FromResult(SagaAnswer.Done), stop);
     }
 
     [Transactional<BankContext>(Isolation = IsolationLevel.ReadCommitted)]

@@ -2,7 +2,7 @@ using System.Data;
 using System.Data.Common;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.Extensions.DependencyInjection;
-using Sampan.Sagas.EntityFrameworkCore.Tests.Fixture;
+using Sampan.Messages.Tests.Fixture;
 using Sampan.Transactional;
 
 namespace Sampan.Messages.Tests.Transactional;
@@ -291,7 +291,7 @@ public sealed class LoopTests(Databases databases)
     public async Task A_lost_commit_is_retried_only_behind_the_inbox(Access access, bool isCommitted)
     {
         var bank = await databases.CreateAsync(access);
-        await bank.ExecuteAsync(SagaInbox.CreateTableSql);
+        await bank.ExecuteAsync(SqlDialect.Postgres.CreateInboxSql);
         await using var step = Create();
         await using var request = Create();
 

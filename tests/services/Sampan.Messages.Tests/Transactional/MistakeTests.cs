@@ -4,7 +4,7 @@ using Microsoft.Data.Sqlite;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.Diagnostics;
 using Microsoft.Extensions.DependencyInjection;
-using Sampan.Sagas.EntityFrameworkCore.Tests.Fixture;
+using Sampan.Messages.Tests.Fixture;
 
 namespace Sampan.Messages.Tests.Transactional;
 
@@ -206,9 +206,10 @@ public sealed class MistakeTests(Databases databases)
             .SendAsync("orders", "paid", key: null));
         await AssertRefusedAsync(
             "already running", () => app.RequestAsync(_ => app.RequestAsync(one => one.AddAsync(1))));
-        app.Code = one => (one.Call ?? one.Message!.Inbox).RunOnceAsync(one.Context!, () => one.AddAsync(1));
-        await AssertRefusedAsync("Remove RunOnceAsync", () => app.CallAsync(Bank.NewCall()));
-        await AssertRefusedAsync("Remove RunOnceAsync", () => app.HandleAsync("17"));
+        app.Code = one => one.Services.GetRequiredService<Transactions<BankContext>>()
+            .RunAsync(one.Call ?? one.Message!.Inbox, (Scripted inner) => inner.PayAsync());
+        await AssertRefusedAsync("already running", () => app.CallAsync(Bank.NewCall()));
+        await AssertRefusedAsync("already running", () => app.HandleAsync("17"));
         using (new System.Transactions.TransactionScope(System.Transactions.TransactionScopeAsyncFlowOption.Enabled))
         {
             await AssertRefusedAsync("TransactionScope", () => app.RequestAsync(one => one.AddAsync(1)));

@@ -2,7 +2,7 @@ extern alias store;
 
 using System.Text;
 using Microsoft.Extensions.DependencyInjection;
-using Sampan.Sagas.EntityFrameworkCore.Tests.Fixture;
+using Sampan.Messages.Tests.Fixture;
 using Sampan.Sagas.Tests.Fixture;
 using Sampan.TestSupport;
 using KeyTransaction = store::Sampan.KeyTransaction;

@@ -2,7 +2,7 @@ using System.Data.Common;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.Diagnostics;
 using Microsoft.Extensions.DependencyInjection;
-using Sampan.Sagas.EntityFrameworkCore.Tests.Fixture;
+using Sampan.Messages.Tests.Fixture;
 
 namespace Sampan.Messages.Tests.Transactional;
 

@@ -1,11 +1,12 @@
 using System.Text.Json;
 using Google.Protobuf;
+using Sampan.Earlier;
 using Sampan.Protocol.Mvcc;
 using Sampan.Records;
 
 namespace Sampan.Sagas.Tests.Records;
 
-/// <summary>Tests the values in the cluster, which later releases must read, and earlier ones must keep.</summary>
+/// <summary>Tests the values in the cluster, in all formats that a release has stored.</summary>
 public sealed class StoredSagaTests
 {
     // An open saga, a result, and a result with the optional members values and noEffect, all in format 1.
@@ -45,10 +46,6 @@ public sealed class StoredSagaTests
         Assert.Equal(_examples[3], JsonSerializer.Serialize(open, SagaJson.Readable.SagaRecord));
         var ended = SagaJson.ParseEnded(KeyOf(_examples[4]));
         Assert.Equal(_examples[4], JsonSerializer.Serialize(ended, SagaJson.Readable.EndedSaga));
-
-        // An earlier release would execute each of these steps wrongly, but must continue all others.
-        Assert.All(open.Steps, step => Assert.Equal(2, SagaRecord.FormatOf([step])));
-        Assert.Equal(1, SagaRecord.FormatOf([new() { Name = "pay", Undo = true }]));
     }
 
     [Fact]
@@ -56,7 +53,6 @@ public sealed class StoredSagaTests
     {
         var open = Assert.IsType<SagaRecord>(SagaJson.ParseOpen(KeyOf(_examples[5])));
         Assert.Null(open.More ?? open.Steps[0].More ?? open.Steps[2].More);
-        Assert.Equal(3, SagaRecord.FormatOf(open.Steps));
         Assert.Equal(new("acme", "crm", "5f0c19e2ab345678"), Tenants.Tenant.Parse(open.Tenant));
         Assert.Equal(_examples[5], JsonSerializer.Serialize(open, SagaJson.Readable.SagaRecord));
         var ended = SagaJson.ParseEnded(KeyOf(_examples[6]));
@@ -82,14 +78,15 @@ public sealed class StoredSagaTests
             StringComparison.Ordinal));
 
     [Fact]
-    public void An_input_is_the_same_after_it_was_stored()
+    public void A_result_without_values_is_compared_by_the_hash_of_its_text()
     {
         // The options of ASP.NET Core escape other characters than those of the cluster.
         var input = JsonSerializer.SerializeToElement(
             new { name = "张三 & <Jörg>", amount = 1.50m }, JsonSerializerOptions.Web);
-        var record = new SagaRecord { Uuid = "0198", Steps = [new() { Name = "pay" }], Input = input };
-        var stored = SagaJson.ParseOpen(KeyOf(JsonSerializer.Serialize(record, SagaJson.Readable.SagaRecord)));
-        Assert.Equal(SagaJson.HashOf(input), SagaJson.HashOf(Assert.IsType<SagaRecord>(stored).Input));
+        var ended = new EndedSaga { Input = "cb3eaae23105dedd" };
+
+        Assert.True(EarlierInputs.Matches(ended, input));
+        Assert.False(EarlierInputs.Matches(ended, JsonElement.Parse("1")));
     }
 
     private static EtcdKeyValue KeyOf(string value) => new(new KeyValue { Value = ByteString.CopyFromUtf8(value) });

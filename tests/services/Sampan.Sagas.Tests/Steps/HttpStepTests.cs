@@ -46,6 +46,49 @@ public sealed class HttpStepTests
             (outcome.Result, outcome.Reason));
     }
 
+    // Services of version 0.4 answer with these headers. The last value is the result after a lost answer.
+    [Theory]
+    [InlineData(422, "sampan-refusal", false, "RefusedInPart", "RefusedInPart")]
+    [InlineData(409, "sampan-refusal", false, "RefusedInPart", "RefusedInPart")]
+    [InlineData(500, "sampan-refusal", true, "RefusedInPart", "RefusedInPart")]
+    [InlineData(500, "sampan-refusal", false, "Unknown", "Unknown")]
+    [InlineData(422, "sampan-undo", true, "RefusedInPart", "RefusedInPart")]
+    [InlineData(422, "sampan-disputed", true, "Disputed", "Disputed")]
+    [InlineData(422, "sampan-early", false, "Refused", "Disputed")]
+    [InlineData(422, "other", false, "Refused", "Refused")]
+    [InlineData(422, "other", true, "Refused", "RefusedInPart")]
+    public async Task The_headers_of_an_inbox_qualify_a_refusal(
+        int status, string header, bool hasUndo, string result, string afterLoss)
+    {
+        await using var service = await WebProgram.StartAsync(_ => { }, web => web.MapPost("/", (HttpResponse answer) =>
+        {
+            answer.StatusCode = status;
+            answer.Headers[header] = "true";
+        }));
+
+        var outcome = await CallAsync(service.Address, hasUndo ? service.Address : null);
+
+        Assert.Equal((result, afterLoss), ($"{outcome.Result}", $"{outcome.AfterLostAnswer(hasUndo).Result}"));
+    }
+
+    [Fact]
+    public async Task A_conflict_in_a_service_of_0_4_repeats_the_request_at_once()
+    {
+        List<string> offers = [];
+        await using var service = await WebProgram.StartAsync(_ => { }, web => web.MapPost("/", (HttpContext http) =>
+        {
+            offers.Add($"{http.Request.Headers["sampan-conflict"]}");
+            if (offers.Count < 3)
+            {
+                http.Response.StatusCode = 409;
+                http.Response.Headers["sampan-conflict"] = "repeat";
+            }
+        }));
+
+        Assert.Equal(CallResult.Done, (await CallAsync(service.Address)).Result);
+        Assert.Equal(["repeat", "repeat", "repeat"], offers);
+    }
+
     [Fact]
     public async Task A_service_that_does_not_run_was_not_reached()
     {
@@ -57,10 +100,10 @@ public sealed class HttpStepTests
         Assert.StartsWith($"{address}/pay: Connection refused", outcome.Reason, StringComparison.Ordinal);
     }
 
-    private static async Task<CallOutcome> CallAsync(string url)
+    private static async Task<CallOutcome> CallAsync(string url, string? undo = null)
     {
         await using var services = new ServiceCollection()
-            .AddSaga<string>("pay", saga => saga.Post("pay", url)).BuildServiceProvider();
+            .AddSaga<string>("pay", saga => saga.Post("pay", url, undo)).BuildServiceProvider();
         var step = services.GetRequiredService<SagaDefinition>().Steps[0].Create(services);
         var input = JsonSerializer.SerializeToElement(new { amount = 30 });
         return await step.CallAsync(input, new SagaCall("0198", "pay"), default);

@@ -15,15 +15,16 @@ internal sealed class BankContext(DbContextOptions<BankContext> options) : DbCon
     public DbSet<Change> Changes => Set<Change>();
 
     /// <summary>Executes a step of a saga.</summary>
-    public async Task ChangeAsync(Transfer transfer, string step)
+    public async Task<SagaAnswer> ChangeAsync(Transfer transfer, string step)
     {
         if (string.Equals(transfer.Refused, step, StringComparison.Ordinal))
         {
-            throw new SagaRefusedException($"no {step} today");
+            return SagaAnswer.Refused($"no {step} today");
         }
 
         (await Accounts.SingleAsync()).Balance += Transfer.ChangeOf(step);
         Changes.Add(new Change { Saga = transfer.Id, Step = step });
+        return SagaAnswer.Done;
     }
 
     /// <inheritdoc/>

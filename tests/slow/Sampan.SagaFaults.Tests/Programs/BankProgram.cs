@@ -18,17 +18,18 @@ internal static class BankProgram
         builder.WebHost.UseUrls("http://127.0.0.1:0");
         builder.Logging.SetMinimumLevel(LogLevel.Warning);
         builder.Services.AddDbContext<BankContext>(options => options.UseNpgsql(database));
+        builder.Services.AddTransactions<BankContext>();
         await using var application = builder.Build();
         foreach (var step in new[] { "withdraw", "fee", "deposit", "tax" })
         {
-            application.MapPost($"/{step}", (SagaCall call, Transfer transfer, BankContext bank) =>
-                call.RunOnceAsync(bank, () => bank.ChangeAsync(transfer, step)));
+            application.MapPost($"/{step}", (SagaCall call, Transfer transfer, Transactions<BankContext> all) =>
+                all.RunAsync(call, (BankContext bank) => bank.ChangeAsync(transfer, step)));
         }
 
         foreach (var undo in new[] { "refund", "return" })
         {
-            application.MapPost($"/{undo}", (SagaCall call, Transfer transfer, BankContext bank) =>
-                call.UndoOnceAsync(bank, () => bank.ChangeAsync(transfer, undo)));
+            application.MapPost($"/{undo}", (SagaCall call, Transfer transfer, Transactions<BankContext> all) =>
+                all.UndoAsync(call, (BankContext bank) => bank.ChangeAsync(transfer, undo)));
         }
 
         await application.StartAsync();

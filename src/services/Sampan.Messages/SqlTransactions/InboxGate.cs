@@ -1,0 +1,114 @@
+using System.Data.Common;
+using Sampan.Inbox;
+
+namespace Sampan.SqlTransactions;
+
+/// <summary>Decides with the table of the inbox whether the code of a call runs.</summary>
+/// <remarks>
+/// Each path begins with an insert, and none reads a row that may be absent. At SERIALIZABLE, such a read locks the gap
+/// in the index, into which all new sagas insert, because their UUIDs begin with the time.
+/// </remarks>
+/// <param name="call">The call.</param>
+/// <param name="dialect">The database.</param>
+/// <param name="hasResult">Whether a duplicate gets the stored result, if there is one.</param>
+internal sealed class InboxGate(SagaCall call, SqlDialect dialect, bool hasResult)
+{
+    private readonly InboxTable _table = new(dialect);
+
+    /// <summary>Records the call. Returns null if its code must run in this transaction.</summary>
+    public async Task<InboxOutcome?> EnterAsync(DbTransaction transaction)
+    {
+        if (call.IsUndo)
+        {
+            return await EnterUndoAsync(transaction).ConfigureAwait(false);
+        }
+
+        if (await _table.TryInsertAsync(transaction, call, InboxStates.Done).ConfigureAwait(false))
+        {
+            return null;
+        }
+
+        return await RepeatAsync(transaction).ConfigureAwait(false);
+    }
+
+    /// <summary>Records the refusal of a step that was rolled back, unless a duplicate has decided meanwhile.</summary>
+    public async Task<InboxOutcome> RefuseAsync(DbTransaction transaction, SagaAnswer refusal)
+    {
+        if (await _table.TryInsertAsync(transaction, call, InboxStates.Refused).ConfigureAwait(false))
+        {
+            return new InboxOutcome(refusal, MustCommit: true);
+        }
+
+        return await RepeatAsync(transaction).ConfigureAwait(false);
+    }
+
+    /// <summary>Stores the result of an answer, if it has one. Returns the answer that duplicates get too.</summary>
+    public async Task<SagaAnswer> StoreResultAsync(DbTransaction transaction, SagaAnswer answer)
+    {
+        if (call.WriteResult(answer) is not { } json)
+        {
+            return SagaAnswer.Done;
+        }
+
+        await _table.TryInsertAsync(transaction, InboxTable.ResultRowOf(call), json).ConfigureAwait(false);
+        return SagaAnswer.DoneWithJson(_ => json);
+    }
+
+    private async Task<InboxOutcome?> EnterUndoAsync(DbTransaction transaction)
+    {
+        // The undo of a step that has not run. This row also refuses the step if it arrives later.
+        if (await _table.TryInsertAsync(transaction, call, InboxStates.Undone).ConfigureAwait(false))
+        {
+            await RequireRecentAsync(transaction).ConfigureAwait(false);
+            return new InboxOutcome(SagaAnswer.Done, MustCommit: true);
+        }
+
+        if (!await _table.TryChangeAsync(transaction, call, InboxStates.Undone).ConfigureAwait(false))
+        {
+            return await RepeatAsync(transaction).ConfigureAwait(false);
+        }
+
+        // Only a saga that was restored from a backup can cancel a confirmed reservation.
+        var confirm = new SagaCall(call.Saga, $"{call.Step}.confirm");
+        if (await _table.ExistsAsync(transaction, confirm).ConfigureAwait(false))
+        {
+            return new InboxOutcome(SagaAnswer.Refused($"The step {call.Step} is confirmed."), MustCommit: false);
+        }
+
+        return null;
+    }
+
+    private async Task<InboxOutcome> RepeatAsync(DbTransaction transaction)
+    {
+        var outcome = AnswerTo(await InboxTable.ReadAsync(transaction, call).ConfigureAwait(false));
+        if (hasResult && !call.IsUndo && outcome.Answer == SagaAnswer.Done
+            && await InboxTable.ReadAsync(transaction, InboxTable.ResultRowOf(call)).ConfigureAwait(false) is { } first)
+        {
+            return outcome with { Answer = SagaAnswer.DoneWithJson(_ => first) };
+        }
+
+        return outcome;
+    }
+
+    // Without this, an undo that was repaired after more than 30 days would do nothing, and the saga would end.
+    private async Task RequireRecentAsync(DbTransaction transaction)
+    {
+        var oldest = await _table.ReadOldestAsync(transaction).ConfigureAwait(false);
+        if (call.FindStart() is { } start && start < oldest)
+        {
+            throw new InvalidOperationException(
+                $"The saga {call.Saga} began before {oldest:u}, and older rows of sampan_inbox may have been deleted. "
+                + $"So it is unknown whether the step {call.Step} must be undone.");
+        }
+    }
+
+    // What a call gets whose row another call has written.
+    private InboxOutcome AnswerTo(string? state) => (state, call.IsUndo) switch
+    {
+        // The row was deleted or replaced between the statements of this call.
+        (null, _) or (InboxStates.Done, true) => InboxOutcome.Again,
+        (InboxStates.Done, false) or (_, true) => new InboxOutcome(SagaAnswer.Done, MustCommit: false),
+        _ => new InboxOutcome(
+            SagaAnswer.Refused($"The step {call.Step} was {state} by an earlier call."), MustCommit: false),
+    };
+}

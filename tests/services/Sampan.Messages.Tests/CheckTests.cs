@@ -1,0 +1,108 @@
+using System.Net.Http.Json;
+using System.Text;
+using System.Text.Json.Nodes;
+using Microsoft.Extensions.DependencyInjection;
+using Sampan.TestSupport;
+using static Sampan.Messages.Tests.MessageApp;
+
+namespace Sampan.Messages.Tests;
+
+/// <summary>Purpose: messages and sagas refuse likely mistakes without any setting.</summary>
+[Trait("Level", "Slow")]
+public sealed class CheckTests(SharedQueue queue) : IClassFixture<SharedQueue>
+{
+    private readonly string _name = $"pay-{Guid.NewGuid():N}";
+
+    [Theory]
+    [InlineData(null, true)]
+    [InlineData("staging-", false)]
+    [InlineData("", false)]
+    public async Task A_sender_with_another_root_must_choose_its_topics(string? prefix, bool isRefused)
+    {
+        var refusal = await Record.ExceptionAsync(async () =>
+        {
+            await using var app = await StartAsync(
+                queue, services => services.AddMessageSender(), environment: ("/staging", prefix));
+        });
+
+        Assert.Equal(isRefused ? true : null, refusal?.Message.Contains("TopicPrefix is missing"));
+    }
+
+    [Fact]
+    public async Task The_only_handler_gets_untyped_messages_but_no_other_type()
+    {
+        await using var app = await StartAsync(queue, services => services.AddMessageHandler<Order, Handler>(_name));
+
+        await app.Sender.SendAsync(_name, new Refund("ann", 1), "ann", default);
+        await app.Sender.SendAsync(_name, new { Customer = "ann", Number = 2 }, "ann", default);
+
+        Assert.Equal(2, (await app.HandledAsync(1))[0].Value.Number);
+        var error = (await queue.ReadAsync($"{_name}.shop.dead", 1))[0].Headers.GetLastBytes("sampan-error");
+        Assert.Contains("[MessageType(\"CheckTests.Refund\")]", Encoding.UTF8.GetString(error));
+    }
+
+    [Fact]
+    public async Task A_handler_whose_type_JSON_cannot_read_does_not_start()
+    {
+        Assert.Contains("loses the value of Money.Amount", await RefusalAsync<Money>());
+        Assert.Contains("cannot create IComparable", await RefusalAsync<IComparable>());
+
+        async Task<string> RefusalAsync<T>() => (await Assert.ThrowsAsync<InvalidOperationException>(
+            () => StartAsync(queue, one => one.AddMessageHandler<T, IMessageHandler<T>>(_name))))
+            .Message;
+    }
+
+    [Fact]
+    public async Task A_saga_refuses_a_partial_input_and_remembers_a_chosen_ID_for_a_day()
+    {
+        await using var app = await StartAsync(
+            queue, one => one.AddMessageSender().AddSaga<Change>(_name, saga => saga.Send(_name)));
+        var (saga, cluster) =
+            (app.Services.GetRequiredService<Saga<Change>>(), app.Services.GetRequiredService<EtcdConnection>());
+
+        await Assert.ThrowsAsync<ArgumentException>(() => saga.StartAsync(new Refund("ann", 1)));
+        Assert.InRange(await HoursOfAsync(await saga.RunAsync(new("ann"), "17")), 24, 48);
+        Assert.InRange(await HoursOfAsync(await saga.RunAsync(new("ann"))), 1, 2);
+
+        async Task<long> HoursOfAsync(SagaResult result)
+        {
+            var key = $"/sampan/sagas/{_name}/ended/{result.Id}";
+            var stored = await Poll.UntilAsync(
+                () => cluster.ReadAsync(EtcdRange.Key(key), default), found => found.All.Count > 0);
+            using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false });
+            using var answer = await http.PostAsJsonAsync(
+                new Uri(cluster.Addresses[0], "/v3/lease/timetolive"),
+                new JsonObject { ["ID"] = stored.Find(key)?.Lease });
+            return (await answer.Content.ReadFromJsonAsync<Lease>())?.GrantedTtl / 3600 ?? 0;
+        }
+    }
+
+    [Fact]
+    public async Task A_new_version_names_the_added_steps_that_an_open_saga_skips()
+    {
+        var day = TimeSpan.FromDays(1);
+        await using (var old = await StartAsync(queue, one => one.AddSaga<int>(_name, saga => saga.WaitFor("a", day))))
+        {
+            await old.Services.GetRequiredService<Saga<int>>().StartAsync(900, "17");
+        }
+
+        await using var app = await StartAsync(queue, services => services.AddSaga<int>(_name, saga => saga
+            .WaitFor("a", day)
+            .WaitFor("manager", day).When(amount => amount > 500)
+            .WaitFor("board", day).When(amount => amount > 5000)
+            .WaitFor("audit", day)));
+
+        Assert.EndsWith("skips them: manager, audit", (await app.Log.WhenAsync("17 began before")).TrimEnd());
+    }
+
+    private record Change(string Customer);
+
+    private sealed record Refund(string Customer, int Number) : Change(Customer);
+
+    private sealed record Lease(long GrantedTtl);
+
+    private readonly struct Money(long amount)
+    {
+        public long Amount { get; } = amount;
+    }
+}

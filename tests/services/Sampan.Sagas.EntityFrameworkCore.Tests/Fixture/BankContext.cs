@@ -1,8 +1,0 @@
-using Microsoft.EntityFrameworkCore;
-
-namespace Sampan.Sagas.EntityFrameworkCore.Tests.Fixture;
-
-internal sealed class BankContext(DbContextOptions<BankContext> options) : DbContext(options)
-{
-    public DbSet<Account> Accounts => Set<Account>();
-}
