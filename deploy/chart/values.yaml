@@ -38,9 +38,7 @@ resources:
   limits: {memory: 2Gi}
 
 # Further server settings (docs/reference/settings.md), such as `enable-ui: true`.
-settings:
-  # A new version of the chart does not change this value. For a new cluster, set it to "0.4".
-  defaults: "0.3"
+settings: {}
 
 # TLS for clients and between members. By default, the chart creates a CA and a certificate for ten years.
 tls:

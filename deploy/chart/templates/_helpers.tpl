@@ -198,7 +198,6 @@ first-backup-within: {{ min $minutes 43200 }}m
 {{- end }}
 {{- if .Values.queue.enabled }}
 listen-kafka-address: 0.0.0.0:9092
-kafka-require-replicas: true
 {{- end }}
 {{- if .Values.tls.enabled }}
 cert-file: /run/sampan/tls/tls.crt

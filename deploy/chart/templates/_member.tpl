@@ -22,7 +22,7 @@ spec:
         - backup
         - restore
         - --once
-        {{- include "sampan.flags" (pick .Values.settings "initial-cluster-token") | nindent 8 }}
+        {{- include "sampan.flags" (pick .Values.settings "initial-cluster-token" "kafka-skip-offsets") | nindent 8 }}
         {{- if eq .Values.restore "-" }}
         - "-"
       stdin: true

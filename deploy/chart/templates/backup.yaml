@@ -31,9 +31,7 @@ spec:
         - /var/lib/sampan-backups/{{ include "sampan.name" . }}.backup
         - --keep={{ .Values.backup.keep }}
         - --alarm-after={{ .Values.backup.alarmAfter }}
-        {{- if .Values.backup.messages }}
-        - --messages
-        {{- end }}
+        - --messages={{ .Values.backup.messages }}
         {{- include "sampan.connection" . | nindent 8 }}
       {{- include "sampan.client" (list . "root") | nindent 6 }}
         - {name: backups, mountPath: /var/lib/sampan-backups}

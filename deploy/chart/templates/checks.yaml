@@ -20,9 +20,14 @@
 {{- end }}
 
 {{- $tag := toString .Values.image.tag }}
-{{- if and .Values.users.enabled (regexMatch `^0[.][0-3][.][0-9]+$` $tag) (ne $tag .Chart.AppVersion) }}
-  {{- fail (printf "image.tag is %s, whose commands cannot read the passwords of this chart; use %s, or the chart of that version."
+{{- if and (regexMatch `^0[.][0-4][.][0-9]+$` $tag) (ne $tag .Chart.AppVersion) }}
+  {{- fail (printf "image.tag is %s, which needs other settings than this chart gives; use %s, or the chart of that version."
     $tag .Chart.AppVersion) }}
+{{- end }}
+
+{{- /* With --reuse-values, the default of the previous chart is among the values. */}}
+{{- if .Values.settings.defaults }}
+  {{- fail "settings has 'defaults', which members do not know; remove it from your values, or pass --set settings.defaults= with --reuse-values." }}
 {{- end }}
 
 {{- range keys .Values.users.services }}

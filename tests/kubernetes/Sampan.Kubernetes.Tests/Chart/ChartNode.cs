@@ -4,6 +4,7 @@ using System.Text.Json;
 using Sampan.Kubernetes.Pods.Api;
 using Sampan.Kubernetes.Tests.Fixture;
 using Sampan.Kubernetes.Tests.Pods.Support;
+using Sampan.TestSupport;
 using Sampan.TestSupport.Processes;
 
 namespace Sampan.Kubernetes.Tests.Chart;
@@ -14,6 +15,9 @@ namespace Sampan.Kubernetes.Tests.Chart;
 /// </summary>
 internal sealed class ChartNode(Processes processes, ApiServer api)
 {
+    /// <summary>The commit of version 0.4. An image with this tag has the binary of that commit.</summary>
+    public const string Previous = "8a53eda0";
+
     /// <summary>The number of the pod for jobs and clients. Those below it are the members.</summary>
     public const int Client = 3;
 
@@ -75,11 +79,12 @@ internal sealed class ChartNode(Processes processes, ApiServer api)
     }
 
     /// <summary>Describes a script in the network of a pod. In the script, <c>$0</c> is the binary.</summary>
-    public ProcessStartInfo Shell(int pod, string script) => processes.Command(
+    public ProcessStartInfo Shell(int pod, string script, string? program = null) => processes.Command(
         "nsenter",
     [
         $"--target={_network}", "--user", "--mount", "--wd", "--preserve-credentials",
-        "nsenter", $"--net=/run/netns/pod{pod}", "unshare", "--mount", "sh", "-ec", script, TestedProgram.Path,
+        "nsenter", $"--net=/run/netns/pod{pod}", "unshare", "--mount", "sh", "-ec", script,
+        program ?? TestedProgram.Path,
     ]);
 
     /// <summary>Describes a container, or another script with its variables and mounts.</summary>
@@ -100,7 +105,9 @@ internal sealed class ChartNode(Processes processes, ApiServer api)
             mounts.AppendJoin(' ', "mkdir -p", path, "\nmount --bind", folder, path, "\n");
         }
 
-        var start = Shell(pod, mounts + script);
+        var isPrevious = container.Text("image").EndsWith($":{Previous}", StringComparison.Ordinal);
+        var previous = $"{RepositoryRoot.Path}/artifacts/earlier-release/{Previous}/sampan";
+        var start = Shell(pod, mounts + script, isPrevious ? previous : null);
         start.Environment["KUBERNETES_SERVICE_HOST"] = "127.0.0.1";
         start.Environment["KUBERNETES_SERVICE_PORT"] = "443";
         foreach (var variable in container.Items("env"))

@@ -13,8 +13,6 @@ public sealed class ChartTests
         + "settings.quota-backend-bytes=100000000,"
         + "alarms.receivers.on-call.type=webhook,alarms.receivers.on-call.url=http://127.0.0.1:1";
 
-    private const string Version03 = "07c1ce3b";
-
     private static readonly string _chart = ChartRelease.Chart;
 
     [KubernetesFact("helm", "namespaces", "kcat", "curl")]
@@ -46,6 +44,8 @@ public sealed class ChartTests
         release.Processes.Kill("follow");
 
         await RefusesWrongValuesAsync(release);
+        (_, said) = await release.HelmAsync("template", "a", _chart, "--set", "backup.claim=b,backup.messages=false");
+        Assert.Contains("--messages=false", said, StringComparison.Ordinal);
         Assert.Matches("Prune=false", await release.KubectlAsync("get configmap sampan-founded -o yaml"));
         var probe = release.Node.Shell(ChartNode.Rollout, "curl -sS --noproxy '*' 'http://[::1]:2392/livez'");
         Assert.Equal((0, "ok\n", ""), await ChildProcess.RunAsync(probe));
@@ -73,9 +73,8 @@ public sealed class ChartTests
     [KubernetesFact("helm", "namespaces", "kcat", "curl")]
     public Task No_upgrade_takes_the_majority() => ChartRelease.RunAsync(async release =>
     {
-        // The chart of version 0.2 has hooks and a rolling update.
         var kubelet = release.Kubelet;
-        await release.ApplyAsync(await ExtractChartAsync(release, "88a0e150"), Values, "--wait");
+        await release.InstallAsync(Values);
         await WriteDataAsync(release);
         var certificate = await release.Node.ReadAsync("secrets", "sampan-tls");
         await release.ApplyAsync(_chart, "settings.enable-ui=true", "--reuse-values", "--wait");
@@ -116,15 +115,44 @@ public sealed class ChartTests
     });
 
     [KubernetesFact("helm", "namespaces", "kcat", "curl")]
+    public Task The_previous_version_is_upgraded_and_rolled_back() => ChartRelease.RunAsync(async release =>
+    {
+        await release.ApplyAsync(await ExtractPreviousChartAsync(release), Values, "--wait");
+        await WriteDataAsync(release);
+
+        // The setting comes from the previous chart, or from the user's values.
+        foreach (var values in (string[])["--reuse-values", $"--set={Values},settings.defaults=0.4"])
+        {
+            var refusal = await release.HelmAsync("upgrade", "sampan", _chart, values);
+            Assert.Matches("settings has 'defaults'", refusal.Said);
+        }
+
+        Assert.Empty(release.Kubelet.Deletions);
+        await release.ApplyAsync(_chart, "settings.defaults=", "--reuse-values", "--wait");
+        await AssertReplacedAsync(hasDefaults: false);
+
+        var (code, said) = await release.HelmAsync("rollback", "sampan", "--wait");
+        Assert.True(code == 0, said);
+        await AssertReplacedAsync(hasDefaults: true);
+
+        await release.InstallAsync(Values);
+        await AssertReplacedAsync(hasDefaults: false);
+
+        async Task AssertReplacedAsync(bool hasDefaults)
+        {
+            Assert.Equal(["sampan-2 beside 2", "sampan-1 beside 2", "sampan-0 beside 2"], release.Kubelet.Deletions);
+            release.Kubelet.Deletions.Clear();
+            var arguments = await release.KubectlAsync("get pod sampan-0 -o jsonpath={..args}");
+            Assert.Equal(hasDefaults, arguments.Contains("--defaults", StringComparison.Ordinal));
+            await HasDataAsync(release);
+        }
+    });
+
+    [KubernetesFact("helm", "namespaces", "kcat", "curl")]
     public Task A_new_user_restarts_no_member() => ChartRelease.RunAsync(async release =>
     {
-        await release.ApplyAsync(await ExtractChartAsync(release, Version03), Values, "--wait");
-        await WriteDataAsync(release);
-        await release.ApplyAsync(_chart, "backup.keep=3", "--reuse-values", "--wait");
-        await HasDataAsync(release);
-
-        release.Kubelet.Deletions.Clear();
-        await release.InstallAsync($"{Values},backup.keep=3,users.services.billing={{--keys=bills/}}");
+        await release.InstallAsync(Values);
+        await release.InstallAsync($"{Values},users.services.billing={{--keys=bills/}}");
         await release.Node.RefreshAsync("users");
         var password = (await release.Node.ReadAsync("secrets", "sampan-user-billing"))["password"];
         await release.ExecAsync($"sampan kv put bills/1 paid --user billing:{password}");
@@ -143,8 +171,6 @@ public sealed class ChartTests
         const string Own = "users.existingSecret=own,backup.claim=backups";
         await release.KubectlAsync("create secret generic own --from-literal=root=a\n --from-literal=pods=b\n "
             + "--from-literal=notes=two\nlines --from-literal=alarms.json={}");
-        await release.ApplyAsync(
-            await ExtractChartAsync(release, Version03), $"{Own},alarms.existingSecret=own", "--wait");
         await release.InstallAsync($"{Own},alarms.existingSecret=own");
         await release.ExecAsync("sampan kv put color blue");
         await release.KubectlAsync("create job save --from=cronjob/sampan-backup");
@@ -210,10 +236,11 @@ public sealed class ChartTests
         }
     });
 
-    private static async Task<string> ExtractChartAsync(ChartRelease release, string commit)
+    private static async Task<string> ExtractPreviousChartAsync(ChartRelease release)
     {
-        var (code, said) = await release.Processes.RunAsync(
-            "sh", "-ec", $"git -C \"$0\" archive {commit} deploy/chart | tar -x", RepositoryRoot.Path);
+        const string Script = $"git -C \"$0\" archive {ChartNode.Previous} deploy/chart | tar -x; "
+            + $"sed -i 's/^appVersion:.*/appVersion: {ChartNode.Previous}/' deploy/chart/Chart.yaml";
+        var (code, said) = await release.Processes.RunAsync("sh", "-ec", Script, RepositoryRoot.Path);
         Assert.True(code == 0, said);
         return $"{release.Processes.Folder}/deploy/chart";
     }
@@ -245,7 +272,7 @@ public sealed class ChartTests
             ("users.services.a={--sned=b}", "use --send"), ("task.member=sampan-0", "requires task.args"),
             ("task.member=b,task.args={a}", "such as sampan-0"), ("podPatch.spec.volumes={a}", "leave it out"),
             ("storage.size=20Gi", "enlarge its claims"), ("tls.issuerRef.name=a", "cannot update"),
-            ("image.tag=0.2.0", "cannot read the passwords"), ("settings.users-dir=a", "sets itself"),
+            ("image.tag=0.4.9", "chart of that version"), ("settings.users-dir=a", "sets itself"),
         ];
         foreach (var (values, error) in cases)
         {
