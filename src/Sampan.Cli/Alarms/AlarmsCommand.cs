@@ -181,7 +181,7 @@ internal static class AlarmsCommand
         if (result is null)
         {
             return await Running.FailAsync(
-                console, "The leader has not answered the test. etcd and older versions of Sampan cannot send one.");
+                console, "The leader has not answered the test. etcd cannot send one.");
         }
 
         var table = Printing.Table("receiver", "result");

@@ -75,7 +75,7 @@ internal static class SafeToStopCommand
                     refusals.Add((status, text));
                 }
 
-                failures.Add($"{endpoint.Authority} is not Sampan, or runs a release without this check.");
+                failures.Add($"{endpoint.Authority} is not a member of `sampan server`.");
             }
             catch (Exception exception) when (exception is HttpRequestException or OperationCanceledException
                 && !cancellation.IsCancellationRequested)

@@ -15,7 +15,7 @@ internal sealed class StatusList(JsonObject? json)
     /// <summary>The margin of each part.</summary>
     public JsonObject[] Parts { get; } = [.. ItemsOf(json, "parts")];
 
-    /// <summary>Identifies the process of the member; null for an earlier release.</summary>
+    /// <summary>Identifies the process of the member; null if the server sends no list.</summary>
     public string? Process => json?["process"]?.ToString();
 
     /// <summary>The margins for a terminal: one line for all parts that have the same.</summary>

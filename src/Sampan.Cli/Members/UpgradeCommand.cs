@@ -1,5 +1,4 @@
 using System.CommandLine;
-using System.Net;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Sampan.Cli.Commands;
@@ -55,9 +54,12 @@ internal sealed class UpgradeCommand(
             return 1;
         }
 
+        // A member of the previous version also names an obstacle to settled formats while another member is down.
+        var usable = features.Where(one => one.Obstacle is null).Select(one => one.Name);
+        var allowed = string.Join(',', Feature.SettledNames.Union(usable, StringComparer.Ordinal));
+
         // The revision 0 leaves an earlier hold as it is.
-        var usable = string.Join(',', features.Where(one => one.Obstacle is null).Select(one => one.Name));
-        await cluster.WriteAsync(new EtcdTransaction().Put(Key, usable, revision: 0), cancellation);
+        await cluster.WriteAsync(new EtcdTransaction().Put(Key, allowed, revision: 0), cancellation);
         return await ShowAsync();
     }
 
@@ -88,7 +90,7 @@ internal sealed class UpgradeCommand(
     private async Task<long?> ReadHoldRevisionAsync() =>
         (await cluster.ReadAsync(EtcdRange.Key(Key), cancellation)).Find(Key)?.ModRevision;
 
-    // Returns null after it has reported that no endpoint answers. An earlier release lists no features.
+    // Returns null after it has reported that no endpoint answers.
     private async Task<(string Name, string? Obstacle)[]?> ReadFeaturesAsync()
     {
         var failures = new List<string>();
@@ -100,10 +102,6 @@ internal sealed class UpgradeCommand(
                 var json = await http.GetStringAsync(new Uri(endpoint, "/features"), cancellation);
                 var features = (JsonNode.Parse(json) as JsonArray ?? []).OfType<JsonObject>();
                 return [.. features.Select(one => ($"{one["name"]}", one["obstacle"]?.ToString()))];
-            }
-            catch (HttpRequestException exception) when (exception.StatusCode == HttpStatusCode.NotFound)
-            {
-                return [];
             }
             catch (Exception exception) when (!cancellation.IsCancellationRequested
                 && exception is HttpRequestException or JsonException or OperationCanceledException)

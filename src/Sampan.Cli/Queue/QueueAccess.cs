@@ -60,9 +60,8 @@ internal sealed class QueueAccess(SampanClient client, CancellationToken cancell
         while (true)
         {
             var page = await _catalog.ReadAsync(new ListConsumerGroups(name, after), cancellation);
-            var known = groups.Count;
-            groups.AddRange(page.Where(group => string.CompareOrdinal(group.Name, after) > 0));
-            if (name is not null || groups.Count == known)
+            groups.AddRange(page);
+            if (name is not null || page.Length == 0)
             {
                 return [.. groups];
             }

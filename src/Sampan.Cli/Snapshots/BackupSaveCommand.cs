@@ -109,10 +109,6 @@ internal static class BackupSaveCommand
                 // The member has stopped, so another one begins again.
                 continue;
             }
-            catch (RaftException failure) when (failure.Code == RaftErrorCode.UnknownGroup)
-            {
-                reason = "The member runs an earlier release. Use `sampan snapshot save` and `sampan kv export`.";
-            }
             catch (NotSupportedException unable)
             {
                 reason = unable.Message;
@@ -167,7 +163,7 @@ internal static class BackupSaveCommand
         await ReceiveAsync(client, save.HasMessages, WriteAsync, stop);
         save.Check(backup.HasAllMessages, backup.Omissions);
         await backup.CompleteAsync(stop);
-        var note = backup.HasAllMessages ? null : " Ordinary messages and consumer offsets need `save --messages`.";
+        var note = backup.HasAllMessages ? null : " It lacks ordinary messages and consumer offsets.";
         await Running.WriteLineAsync(error, $"Wrote {Amounts.Bytes(backup.LengthBytes)} to standard output.{note}");
 
         Task WriteAsync(ReadOnlyMemory<byte> part)
@@ -232,7 +228,6 @@ internal static class BackupSaveCommand
         // Runs before the new backup is completed.
         public void Check(bool hasAllMessages, string[] omissions) => Omissions = hasAllMessages || !NeedsMessages
             ? omissions
-            : throw new NotSupportedException(
-                "The member runs an earlier release, or is an embedded store. Upgrade it, or omit --messages.");
+            : throw new NotSupportedException("An embedded store has no messages. Omit --messages.");
     }
 }

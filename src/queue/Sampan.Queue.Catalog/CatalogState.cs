@@ -12,10 +12,7 @@ internal sealed class CatalogState
     /// <summary>The largest number of partitions of all topics together.</summary>
     public const int PartitionsMax = 10_000;
 
-    /// <summary>The format with the lives of partitions.</summary>
-    public const int LivesFormat = 3;
-
-    private const int ExtendedFormat = 2, KnownFormat = LivesFormat;
+    private const int ExtendedFormat = 2, LivesFormat = 3, KnownFormat = LivesFormat;
 
     /// <summary>
     /// The version of the stored state. A later one throws an <see cref="InvalidDataException"/>, because this release
@@ -61,7 +58,7 @@ internal sealed class CatalogState
 
     /// <summary>
     /// Those of <see cref="DeletedTopics"/> that running consumers had subscribed to, and whose ends are not stored;
-    /// null if there are none. No result of a command depends on it, so a release that drops it can still be a replica.
+    /// null if there are none. No result of a command depends on it.
     /// </summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string[]? DeletedInUse { get; set; }

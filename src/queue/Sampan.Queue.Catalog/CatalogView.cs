@@ -14,7 +14,6 @@ internal sealed class CatalogView
     private CatalogView(CatalogState state)
     {
         Version = state.Version;
-        Format = state.Format;
         Losses = state.Losses;
         LastTopicId = state.LastTopicId;
         Members = [.. state.Members.Values.OrderBy(member => member.KafkaId)];
@@ -32,9 +31,6 @@ internal sealed class CatalogView
 
     /// <summary>The view of a catalog without members and topics.</summary>
     public static CatalogView Empty { get; } = new(new CatalogState());
-
-    /// <inheritdoc cref="CatalogState.Format"/>
-    public int Format { get; }
 
     /// <inheritdoc cref="CatalogState.Losses"/>
     public long Losses { get; }

@@ -17,7 +17,7 @@ internal static class LeaderEpochs
     private const long OriginSeconds = 1_767_225_600;
     private const int FirstMax = 2_000_000_000;
 
-    // Release 0.3 stores no life when it recovers a cluster, whose terms can fall.
+    // The terms can fall in a recovery, and a partition without a stored life has nothing else to raise its epoch.
     private const ulong SkippedByRecovery = 1 << 20;
 
     // After a loss, all lives begin so far ahead of the clock, and so above the partitions without a stored life.

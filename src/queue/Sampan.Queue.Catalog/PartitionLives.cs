@@ -4,7 +4,7 @@ namespace Sampan.Queue.Catalog;
 internal static class PartitionLives
 {
     /// <summary>Returns a topic whose new partitions, from this number on, have their first life.</summary>
-    /// <remarks>A catalog that an earlier release can read stores none.</remarks>
+    /// <remarks>The catalog stores none before its first deletion or loss.</remarks>
     public static Topic Begin(CatalogState state, Topic topic, int firstNumber, DateTimeOffset now)
     {
         if (state.RegionTerms is not { } terms)

@@ -21,42 +21,42 @@ internal enum QueueCommandKind
     /// <summary>Appends copies of the messages of a partition in any region, each at most once.</summary>
     Deliver = 5,
 
-    /// <summary>Leaves a gap in the offsets of all partitions, after a lost majority.</summary>
+    /// <summary>Stores a gap in all partitions. Only old logs contain it.</summary>
     Skip = 6,
 
     /// <summary>Like <see cref="Append"/>, but an unknown producer may begin with any sequence number.</summary>
     Resume = 7,
 
-    /// <summary>Forgets idle producers of a topic early. The first release with a queue cannot apply it.</summary>
+    /// <summary>Forgets idle producers of a topic early.</summary>
     Forget = 8,
 
-    /// <summary>Like <see cref="Skip"/>, up to the time. The first release with a queue cannot apply it.</summary>
+    /// <summary>Like <see cref="Skip"/>, up to the time. Only old logs contain it.</summary>
     SkipToClock = 9,
 
-    /// <summary>Lets new partitions begin at the time. The first release with a queue cannot apply it.</summary>
+    /// <summary>Stores a gap up to the time in new partitions. Only old logs contain it.</summary>
     BeginAtClock = 10,
 
-    /// <summary>Begins a batch that arrives in parts. The first release with a queue cannot apply it.</summary>
+    /// <summary>Begins a batch that arrives in parts.</summary>
     BeginUpload = 11,
 
     /// <summary>Adds a part to such a batch. The last part appends the batch to its partition.</summary>
     AddPart = 12,
 
-    /// <summary>Adds bytes to the new file of a compaction. The first release with a queue cannot apply it.</summary>
+    /// <summary>Adds bytes to the new file of a compaction.</summary>
     Rewrite = 15,
 
-    /// <summary>Replaces files with that new file. The first release with a queue cannot apply it.</summary>
+    /// <summary>Replaces files with that new file.</summary>
     Replace = 16,
 
-    /// <summary>Like <see cref="SkipToClock"/>, without storing a gap. Release 0.2 cannot apply it.</summary>
+    /// <summary>Lets the offsets of all partitions continue at the time, after a loss.</summary>
     Jump = 17,
 
-    /// <summary>Like <see cref="BeginAtClock"/>, without storing a gap. Release 0.2 cannot apply it.</summary>
+    /// <summary>Lets new partitions begin at the time.</summary>
     BeginWithJump = 18,
 
-    /// <summary>Lets new partitions begin at given offsets. Release 0.3 cannot apply it.</summary>
+    /// <summary>Lets new partitions begin at given offsets.</summary>
     BeginAt = 19,
 
-    /// <summary>Like <see cref="Jump"/>, but partitions can keep their offsets. Release 0.3 cannot apply it.</summary>
+    /// <summary>Like <see cref="Jump"/>, but partitions can keep their offsets.</summary>
     Continue = 20,
 }

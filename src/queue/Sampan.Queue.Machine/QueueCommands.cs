@@ -25,9 +25,6 @@ internal static class QueueCommands
     /// <summary>In place of a first offset in <see cref="Continue"/>: the partition jumps.</summary>
     public const long ToClock = -1;
 
-    /// <summary>The size of the gap that <see cref="Skip"/> leaves.</summary>
-    public const int SkippedOffsets = 1_000_000_000;
-
     /// <summary>Appends the batches in this order. The command has a copy of them, and a result for each.</summary>
     public static byte[] Append(params ReadOnlySpan<PartitionBatch> batches)
     {
@@ -130,59 +127,18 @@ internal static class QueueCommands
     }
 
     /// <summary>
-    /// Appends a batch with <see cref="SkippedOffsets"/> offsets and no message to each partition, so that new messages
-    /// do not get the offsets of lost ones. The result is empty.
+    /// Lets the next message of each partition get the time of the command as its offset, in microseconds, so that new
+    /// messages do not get the offsets of lost ones. Until that message arrives, the partition ends where it did. The
+    /// result is empty.
     /// </summary>
     /// <param name="lastProducer">Producers up to this ID may continue with any sequence number.</param>
-    /// <param name="firstOffset">The offset of that batch in the partitions that the region does not have yet.</param>
-    /// <param name="partitions">Partitions that get the batch even if the region does not have them yet.</param>
-    public static byte[] Skip(long lastProducer, long firstOffset, params IReadOnlyList<PartitionId> partitions)
-    {
-        var command = new byte[17 + (partitions.Count * 12)];
-        var writer = new FieldWriter(command);
-        writer.Byte((byte)QueueCommandKind.Skip);
-        writer.Int64(lastProducer);
-        writer.Int64(firstOffset);
-        foreach (var partition in partitions)
-        {
-            writer.Partition(partition);
-        }
-
-        return command;
-    }
-
-    /// <summary>Like <see cref="Skip"/>, but each gap ends at the time of the command, in microseconds.</summary>
-    public static byte[] SkipToClock(long lastProducer, params IReadOnlyList<PartitionId> partitions)
-    {
-        var command = Skip(lastProducer, firstOffset: 0, partitions);
-        command[0] = (byte)QueueCommandKind.SkipToClock;
-        return command;
-    }
-
-    /// <summary>Like <see cref="SkipToClock"/>, only for those of the partitions that never had a batch.</summary>
-    public static byte[] BeginAtClock(params IReadOnlyList<PartitionId> partitions)
-    {
-        var command = new byte[1 + (partitions.Count * 12)];
-        var writer = new FieldWriter(command);
-        writer.Byte((byte)QueueCommandKind.BeginAtClock);
-        foreach (var partition in partitions)
-        {
-            writer.Partition(partition);
-        }
-
-        return command;
-    }
-
-    /// <summary>
-    /// Lets the next message of each partition get the time of the command as its offset, in microseconds. Until that
-    /// message arrives, the partition ends where it did. The parameters are those of <see cref="Skip"/>.
-    /// </summary>
-    public static byte[] Jump(long lastProducer, params IReadOnlyList<PartitionId> partitions) =>
-        [(byte)QueueCommandKind.Jump, .. SkipToClock(lastProducer, partitions).AsSpan(1)];
+    /// <param name="partitions">Partitions that jump even if the region does not have them yet.</param>
+    public static byte[] Jump(long lastProducer, params IEnumerable<PartitionId> partitions) =>
+        [.. Encode(QueueCommandKind.Jump, lastProducer, 0), .. EncodePartitions([.. partitions])];
 
     /// <summary>Like <see cref="Jump"/>, only for those of the partitions that never had a batch or a jump.</summary>
-    public static byte[] BeginWithJump(params IReadOnlyList<PartitionId> partitions) =>
-        [(byte)QueueCommandKind.BeginWithJump, .. BeginAtClock(partitions).AsSpan(1)];
+    public static byte[] BeginWithJump(params IEnumerable<PartitionId> partitions) =>
+        [(byte)QueueCommandKind.BeginWithJump, .. EncodePartitions([.. partitions])];
 
     /// <summary>Creates those of the partitions that the region lacks, at these offsets. The result is empty.</summary>
     public static byte[] BeginAt(IEnumerable<(PartitionId Partition, long Offset)> partitions) =>
@@ -197,9 +153,7 @@ internal static class QueueCommands
     /// <param name="partitions">Each with its offset for <see cref="BeginAt"/>, or <see cref="ToClock"/>.</param>
     public static byte[] Continue(
         long lastProducer, long skipped, IEnumerable<(PartitionId Partition, long Offset)> partitions) =>
-    [
-        (byte)QueueCommandKind.Continue, .. Skip(lastProducer, skipped).AsSpan(1), .. EncodeOffsets([.. partitions]),
-    ];
+        [.. Encode(QueueCommandKind.Continue, lastProducer, skipped), .. EncodeOffsets([.. partitions])];
 
     /// <summary>Encodes the result of a <see cref="Drop"/> that has deleted partitions with these ends.</summary>
     public static byte[] EncodeEnds(IEnumerable<(PartitionId Partition, long Offset)> ends) =>
@@ -208,6 +162,18 @@ internal static class QueueCommands
     /// <summary>Decodes the result of <see cref="Drop"/>; null if the topic was dropped before.</summary>
     public static SortedDictionary<PartitionId, long>? EndsOf(ReadOnlySpan<byte> result) =>
         result.IsEmpty ? null : ReadOffsets(ByteReader.OfSpan(result[1..]));
+
+    /// <summary>Reads partitions up to the end.</summary>
+    public static SortedSet<PartitionId> ReadPartitions(ref ByteReader reader)
+    {
+        var listed = new SortedSet<PartitionId>();
+        while (reader.HasMore)
+        {
+            listed.Add(reader.Partition());
+        }
+
+        return listed;
+    }
 
     /// <summary>Reads partitions with an offset each, up to the end; null if they are not valid.</summary>
     public static SortedDictionary<PartitionId, long>? ReadOffsets(ByteReader reader)
@@ -222,15 +188,7 @@ internal static class QueueCommands
     }
 
     /// <summary>Forgets a topic's producers whose last batch is older than this time. The result is empty.</summary>
-    public static byte[] Forget(long topic, long beforeTicks)
-    {
-        var command = new byte[17];
-        var writer = new FieldWriter(command);
-        writer.Byte((byte)QueueCommandKind.Forget);
-        writer.Int64(topic);
-        writer.Int64(beforeTicks);
-        return command;
-    }
+    public static byte[] Forget(long topic, long beforeTicks) => Encode(QueueCommandKind.Forget, topic, beforeTicks);
 
     /// <summary>Returns the result for the batch or trim at this position of its command.</summary>
     public static PartitionResult ResultAt(ReadOnlySpan<byte> result, int position)
@@ -240,8 +198,8 @@ internal static class QueueCommands
     }
 
     /// <summary>
-    /// The name of a command for <see cref="MultiRaft.Abstractions.ICommandCatalog"/>: null for the commands that every
-    /// release with a queue can apply, and otherwise a name. Of those, clients can propose only uploads.
+    /// The name of a command for <see cref="MultiRaft.Abstractions.ICommandCatalog"/>: null for the basic commands,
+    /// and otherwise a name. Of the named ones, clients can propose only uploads.
     /// </summary>
     public static string? NameOf(ReadOnlySpan<byte> command) => KindOf(command) switch
     {
@@ -252,6 +210,28 @@ internal static class QueueCommands
     /// <summary>Returns the kind of a command, which this release may not know.</summary>
     public static QueueCommandKind KindOf(ReadOnlySpan<byte> command) =>
         command.IsEmpty ? QueueCommandKind.None : (QueueCommandKind)command[0];
+
+    private static byte[] Encode(QueueCommandKind kind, long first, long second)
+    {
+        var command = new byte[17];
+        var writer = new FieldWriter(command);
+        writer.Byte((byte)kind);
+        writer.Int64(first);
+        writer.Int64(second);
+        return command;
+    }
+
+    private static byte[] EncodePartitions(List<PartitionId> partitions)
+    {
+        var bytes = new byte[partitions.Count * 12];
+        var writer = new FieldWriter(bytes);
+        foreach (var partition in partitions)
+        {
+            writer.Partition(partition);
+        }
+
+        return bytes;
+    }
 
     private static byte[] EncodeOffsets(List<(PartitionId Partition, long Offset)> offsets)
     {

@@ -88,10 +88,7 @@ internal sealed class QueueMachineFactory : IStateMachineFactory, IAttachedFiles
         }
     }
 
-    /// <summary>
-    /// None: the engine compares names only between stores that both announce some for a group, and the first release
-    /// with a queue announces none. The leader asks the members before it proposes a later command.
-    /// </summary>
+    /// <summary>None: the leader asks the members before it proposes a command that some of them may lack.</summary>
     public IReadOnlyList<CommandNames> Known => [];
 
     /// <inheritdoc/>

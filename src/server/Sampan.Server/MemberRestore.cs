@@ -78,13 +78,6 @@ internal sealed class MemberRestore
     public static void ForgetMembers(IFileSystem files, string dataPath, ulong member) => KnownMembers.MaybeWrite(
         files, dataPath, Array.FindAll(KnownMembers.Read(files, dataPath), one => one.Id == member));
 
-    /// <summary>Deletes the list of members in a data directory.</summary>
-    public static void ForgetMembers(IFileSystem files, string dataPath)
-    {
-        files.DeleteFile(KnownMembers.PathIn(dataPath));
-        files.SyncDirectory(dataPath);
-    }
-
     /// <summary>Returns etcd's state after a recovery, with a raised revision and paused sagas.</summary>
     public static ISnapshotWriter Recover(RestoredState state, DateTimeOffset now)
     {
@@ -205,8 +198,7 @@ internal sealed class MemberRestore
             : [$"{difference} Unless all members have the same list, they form several clusters."];
     }
 
-    // Members that an earlier release has restored lack this data, so their IDs must differ. So must those of members
-    // that skip different offsets.
+    // Members that begin with different data, or that skip different offsets, must get different IDs.
     private string Mark(RestoredState state, SavedMessages? messages) =>
         (HasSagas(state) ? " marked" : string.Empty)
         + (FindOtherRestoredKeys(state).Length > 0 ? " roots" : string.Empty)
@@ -232,7 +224,7 @@ internal sealed class MemberRestore
         return hasReaders;
     }
 
-    // No earlier release can open the new cluster, and a hold would keep its offsets from continuing at the time.
+    // The new cluster has no previous version to which it could return.
     private static void EndHold(RestoredState state) => state.Delete(FeatureTable.HoldKey);
 
     private static bool HasSagas(RestoredState state) => state.Contains($"{StoreRegistry.Root}/sagas/");

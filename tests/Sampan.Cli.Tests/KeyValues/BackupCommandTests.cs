@@ -64,11 +64,11 @@ public sealed class BackupCommandTests : IDisposable
             [$"name: {self.Name}", $"initial-advertise-peer-urls: {self.PeerUrl}", $"initial-cluster: {outdated}"]);
         string[] restore = ["backup", "restore", FilePath, "--config-file", settings, "--initial-cluster-token=new"];
 
-        var refused = await CommandRun.OfAsync([.. restore, "--defaults=0.3", $"--data-dir={DataPath}"]);
+        var refused = await CommandRun.OfAsync([.. restore, $"--data-dir={DataPath}"]);
         Assert.Contains($"but the saved cluster had {self}. Put that list", refused.Error);
         Assert.False(Directory.Exists(DataPath));
-        Assert.Contains("they form several clusters", await RunAsync([.. restore, $"--data-dir={DataPath}"]));
-        await RunAsync([.. restore, "--defaults=0.3", $"--data-dir={DataPath}2", $"--initial-cluster={outdated}"]);
+        var notes = await RunAsync([.. restore, $"--data-dir={DataPath}", $"--initial-cluster={outdated}"]);
+        Assert.Contains("they form several clusters", notes);
     }
 
     [Fact]
@@ -273,8 +273,8 @@ public sealed class BackupCommandTests : IDisposable
     }
 
     [Theory]
-    [InlineData("--defaults=0.3", 0, "offsets jump to the time.*never reach new messages")]
-    [InlineData("--defaults=0.4", 0, "Partitions continue at their ends")]
+    [InlineData("--kafka-skip-offsets=clock", 0, "Offsets jump to the time.*never reach new messages")]
+    [InlineData("--name=default", 0, "Partitions continue at their ends")]
     [InlineData("--kafka-skip-offsets=500", 0, "Each partition skips 500 offsets")]
     [InlineData("--kafka-skip-offsets=-1", 1, "kafka-skip-offsets.*-1.*a number from 0 to 1000000000000, or clock")]
     [Trait("Level", "Slow")]

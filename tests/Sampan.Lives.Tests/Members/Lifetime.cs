@@ -15,11 +15,11 @@ internal sealed class Lifetime(World world, Administrator admin)
 
     private List<Node> Members => Cluster.Members;
 
-    /// <summary>Chooses the defaults and the network.</summary>
+    /// <summary>Chooses where offsets continue after a loss, and the network.</summary>
     public static Administrator Prepare(World world)
     {
         var admin = new Administrator(world);
-        admin.Cluster.Flags["defaults"] = world.Choose(["0.2", "0.3", "0.4"]);
+        admin.Cluster.Flags["kafka-skip-offsets"] = world.Choose(["clock", "0", "0"]);
         world.Network.Profile.LatencyMicroseconds = world.Choose([100, 100, 1000, 10_000]);
         world.Network.Profile.TailPerMille = world.Network.Profile.LatencyMicroseconds > 100 ? 0U : 5U;
         world.Network.Profile.DropPerMille = world.Choose([0U, 0U, 5U]);
@@ -103,9 +103,10 @@ internal sealed class Lifetime(World world, Administrator admin)
         });
     }
 
+    // The hold is left from an upgrade to the previous version.
     public void HoldFormats()
     {
-        var used = string.Join(',', Feature.All.Except([Feature.IfPresent]).Select(feature => feature.Name));
+        var used = string.Join(',', Feature.SettledNames.SkipLast(5));
         Cluster.Do("hold", member => EtcdKeys.PutAsync(member, FeatureTable.HoldKey, Encoding.UTF8.GetBytes(used)));
         RestartAll();
         Cluster.AssertServes(Members);
@@ -145,8 +146,8 @@ internal sealed class Lifetime(World world, Administrator admin)
         var backup = admin.Save();
         LoseAll();
 
-        // With the new defaults, an administrator first tries the settings that the machines happen to have.
-        if (Cluster.Flags.GetValueOrDefault("defaults") is null or "0.2" || !admin.TryRestore(backup))
+        // An administrator first tries the settings that the machines happen to have.
+        if (!admin.TryRestore(backup))
         {
             Administrator.List(Members, world.Choose(["new", "existing"]));
             Assert.True(admin.TryRestore(backup));
@@ -208,7 +209,7 @@ internal sealed class Lifetime(World world, Administrator admin)
             disks.SlowOne, disks.HangOne, disks.FillOne, disks.DamageMessages, disks.DamageKeys,
             mistakes.StartWithWrongClock, mistakes.StartCopies, mistakes.StartOldDisk, mistakes.ChangeToken,
             mistakes.RewriteSettings, impostors.StartClone, impostors.StartEmptyFirst,
-            .. Cluster.Flags["defaults"] is "0.2" ? (Action[])[] : [mistakes.StartFencedSite, mistakes.StartWiped],
+            mistakes.StartFencedSite, mistakes.StartWiped,
         ];
         return Members.Count switch
         {

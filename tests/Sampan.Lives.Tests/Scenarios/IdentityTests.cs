@@ -45,10 +45,9 @@ public sealed class IdentityTests(Simulator simulator)
         });
 
     [Theory]
-    [InlineData(true, "0.2", "already runs")]
-    [InlineData(false, "0.3", "lists none")]
-    [InlineData(false, "0.2", "starts")]
-    public Task A_clone_is_refused_with_the_same_settings_or_alone(bool keepsUrl, string defaults, string outcome) =>
+    [InlineData(true, "already runs")]
+    [InlineData(false, "lists none")]
+    public Task A_clone_is_refused_with_the_same_settings_or_alone(bool keepsUrl, string outcome) =>
         simulator.RunAsync(world =>
         {
             var admin = new Administrator(world).Found(members: 3);
@@ -57,7 +56,6 @@ public sealed class IdentityTests(Simulator simulator)
             original.Stop();
             copy.Computer.CopyDisk(original.Computer);
             copy.Flags["name"] = original.Name;
-            copy.Flags["defaults"] = defaults;
             Administrator.List([copy], "existing");
             if (keepsUrl)
             {
@@ -70,7 +68,7 @@ public sealed class IdentityTests(Simulator simulator)
             copy.Start();
             world.Pass(2 * _moment);
 
-            Assert.Contains(outcome, copy.Exit ?? "starts", StringComparison.Ordinal);
+            Assert.Contains(outcome, copy.Exit, StringComparison.Ordinal);
         });
 
     [Fact]
@@ -89,7 +87,7 @@ public sealed class IdentityTests(Simulator simulator)
     [InlineData(true)]
     public Task The_only_founder_does_not_found_its_cluster_again(bool isRestored) => simulator.RunAsync(world =>
     {
-        var admin = Grow(world, isRestored ? "0.3" : "0.2", isRestored);
+        var admin = Grow(world, isRestored);
 
         new Mistakes(world, admin).StartWiped();
 
@@ -97,13 +95,13 @@ public sealed class IdentityTests(Simulator simulator)
     });
 
     [Theory]
-    [InlineData("0.2", false, false)]
-    [InlineData("0.2", false, true)]
-    [InlineData("0.3", true, false)]
-    public Task The_only_founder_stops_whenever_its_members_return(string defaults, bool isRestored, bool restarts) =>
+    [InlineData(false, false)]
+    [InlineData(false, true)]
+    [InlineData(true, false)]
+    public Task The_only_founder_stops_whenever_its_members_return(bool isRestored, bool restarts) =>
         simulator.RunAsync(world =>
         {
-            var admin = Grow(world, defaults, isRestored);
+            var admin = Grow(world, isRestored);
             var (first, others) = (admin.Cluster.Members[0], admin.Cluster.Members[1..]);
             admin.StopAll();
             first.Computer.Wipe();
@@ -132,7 +130,7 @@ public sealed class IdentityTests(Simulator simulator)
     public Task An_empty_founder_acknowledges_nothing_beside_its_running_members(bool isReplaced) =>
         simulator.RunAsync(world =>
         {
-            var admin = Grow(world, "0.2", isRestored: false);
+            var admin = Grow(world, isRestored: false);
             var first = admin.Cluster.Members[0];
             first.Kill();
             first.Computer.Wipe();
@@ -157,7 +155,7 @@ public sealed class IdentityTests(Simulator simulator)
     [Fact]
     public Task A_clone_of_the_only_founder_is_refused_although_its_state_is_new() => simulator.RunAsync(world =>
     {
-        var admin = Grow(world, "0.3", isRestored: false);
+        var admin = Grow(world, isRestored: false);
         var (first, clone) = (admin.Cluster.Members[0], admin.Cluster.CreateNode());
         first.Stop();
         clone.Computer.CopyDisk(first.Computer);
@@ -226,14 +224,11 @@ public sealed class IdentityTests(Simulator simulator)
         admin.UseAllParts();
     });
 
-    [Theory]
-    [InlineData("0.2", false)]
-    [InlineData("0.3", true)]
-    public Task Undoing_a_recovery_takes_a_step_with_the_new_defaults(string defaults, bool isRefused) =>
+    [Fact]
+    public Task Undoing_a_recovery_takes_a_step() =>
         simulator.RunAsync(world =>
         {
             var admin = new Administrator(world);
-            admin.Cluster.Flags["defaults"] = defaults;
             var (survivor, old) = (admin.Found(members: 3).Cluster.Members[0], admin.Cluster.Members[1..]);
             old.ForEach(member => member.MayFail = true);
             admin.Recover(survivor);
@@ -242,7 +237,7 @@ public sealed class IdentityTests(Simulator simulator)
 
             admin.Start(old);
             world.Pass(_moment);
-            Assert.All(old, member => Assert.Equal(isRefused, member.Running is null));
+            Assert.All(old, member => Assert.Null(member.Running));
 
             old.ForEach(member => member.Kill());
             old.ForEach(member => member.Computer.Files.DeleteFile(Path.Combine(Node.DataPath, "excluded")));
@@ -296,10 +291,9 @@ public sealed class IdentityTests(Simulator simulator)
         });
 
     // Founds a cluster with one member, and adds two.
-    private static Administrator Grow(World world, string defaults, bool isRestored)
+    private static Administrator Grow(World world, bool isRestored)
     {
         var admin = new Administrator(world);
-        admin.Cluster.Flags["defaults"] = defaults;
         var first = admin.Found(members: 1).Cluster.Members[0];
         if (isRestored)
         {

@@ -20,16 +20,15 @@ public sealed class OffsetTests(Simulator simulator)
     private const long Clock = 1_000_000_000_000_000;
 
     [Theory]
-    [InlineData("0.4", "", true, 3)]
-    [InlineData("0.4", "", false, 3)]
-    [InlineData("0.3", "100", true, 103)]
-    [InlineData("0.3", "", true, Clock)]
-    [InlineData("0.3", "", false, Clock)]
-    [InlineData("0.4", "clock", true, Clock)]
-    public Task Each_restore_of_a_backup_continues_at_its_end(string defaults, string skip, bool hasAll, long next) =>
+    [InlineData("", true, 3)]
+    [InlineData("", false, 3)]
+    [InlineData("100", true, 103)]
+    [InlineData("clock", true, Clock)]
+    [InlineData("clock", false, Clock)]
+    public Task Each_restore_of_a_backup_continues_at_its_end(string skip, bool hasAll, long next) =>
         simulator.RunAsync(world =>
         {
-            var site = new Site(world, members: 1, defaults, skip);
+            var site = new Site(world, members: 1, skip);
             site.Write(3);
             var backup = site.Admin.Save(hasAll);
             site.Write(2);
@@ -130,11 +129,11 @@ public sealed class OffsetTests(Simulator simulator)
     });
 
     [Theory]
-    [InlineData("0.2")]
-    [InlineData("0.4")]
-    public Task A_recreated_topic_continues_at_its_predecessors_end(string defaults) => simulator.RunAsync(world =>
+    [InlineData("clock")]
+    [InlineData("")]
+    public Task A_recreated_topic_continues_at_its_predecessors_end(string skip) => simulator.RunAsync(world =>
     {
-        var site = new Site(world, members: 3, defaults);
+        var site = new Site(world, members: 3, skip);
         site.Write(2);
         site.Read();
         site.Write(2);
@@ -156,7 +155,7 @@ public sealed class OffsetTests(Simulator simulator)
     [Fact]
     public Task An_interrupted_deletion_is_finished_and_repeats_no_offset() => simulator.RunAsync(world =>
     {
-        var site = new Site(world, members: 1, "0.3");
+        var site = new Site(world, members: 1);
         site.Write(2);
         var queue = site.Cluster.Members[0].Running!.Core.Queue;
         var topic = queue.Catalog.View.FindTopic("t")!;
@@ -170,20 +169,48 @@ public sealed class OffsetTests(Simulator simulator)
     });
 
     [Fact]
-    public Task A_hold_keeps_the_formats_of_the_previous_release() => simulator.RunAsync(world =>
+    public Task Offsets_that_have_jumped_stay_without_the_setting() => simulator.RunAsync(world =>
+    {
+        var site = new Site(world, members: 1, "clock");
+        site.Write(1);
+        site.Restore(site.Admin.Save());
+        site.Write(1);
+        var jumped = site.Read()[^1];
+        Assert.InRange(jumped, Clock, long.MaxValue);
+
+        site.Admin.StopAll();
+        site.Cluster.Flags.Remove("kafka-skip-offsets");
+        site.Admin.Start(site.Cluster.Members);
+        Assert.Equal(0, site.Cluster.Members[0].Running!.Core.Queue.Options.SkippedOffsets);
+        site.Write(1);
+        Assert.Equal([jumped + 1], site.Read());
+
+        site.Recreate();
+        site.Write(1);
+        Assert.Equal([jumped + 2], site.Read());
+    });
+
+    /// <summary>During such a hold, a member of version 0.4 deletes a topic without storing its ends.</summary>
+    [Fact]
+    public Task Both_kinds_of_deletion_repeat_no_offset_during_an_outdated_hold() => simulator.RunAsync(world =>
     {
         var site = new Site(world, members: 3);
-        var earlier = string.Join(',', Feature.All.Except([Feature.PartitionLives]).Select(feature => feature.Name));
-        site.Cluster.Do("hold", one => EtcdKeys.PutAsync(one, FeatureTable.HoldKey, Encoding.UTF8.GetBytes(earlier)));
+        var hold = string.Join(',', Feature.SettledNames.TakeWhile(name => name is not "partition-lives"));
+        site.Cluster.Do("hold", one => EtcdKeys.PutAsync(one, FeatureTable.HoldKey, Encoding.UTF8.GetBytes(hold)));
         site.Write(2);
-        site.Recreate();
+        site.Join();
 
-        site.Cluster.Do("plan a rescue", async member =>
-        {
-            var command = await member.Core.Queue.PlanSkipAsync(site.Region, isEmpty: false, default);
-            Assert.Equal(QueueCommandKind.Jump, QueueCommands.KindOf(command));
-            Assert.Equal(1, (await member.Core.Queue.Catalog.ReadViewAsync(default)).Format);
-        });
+        var deletion = new DeleteTopic("t");
+        site.Cluster.Do("delete", async one => await one.Core.Queue.Catalog.ProposeAsync(deletion, null, default));
+        site.Topic.Forget(all: true);
+        site.Cluster.Do("create it again", site.Topic.CreateAsync);
+        site.Write(1);
+        var jumped = Assert.Single(site.Read());
+        Assert.InRange(jumped, Clock, long.MaxValue);
+
+        site.Recreate();
+        site.Write(1);
+        Assert.Equal([jumped + 1], site.Read());
     });
 
     // A cluster with the topic t, and a consumer that outlives everything.
@@ -193,11 +220,10 @@ public sealed class OffsetTests(Simulator simulator)
         private readonly EpochReader _reader;
         private readonly Node[] _founders;
 
-        public Site(World world, int members, string defaults = "0.4", string skip = "")
+        public Site(World world, int members, string skip = "")
         {
             _world = world;
             Admin = new Administrator(world);
-            Cluster.Flags["defaults"] = defaults;
             if (skip.Length > 0)
             {
                 Cluster.Flags["kafka-skip-offsets"] = skip;
@@ -270,7 +296,9 @@ public sealed class OffsetTests(Simulator simulator)
 
         public void Join()
         {
-            var consumer = new Consumer("c", null, "app", "host", 1_800_000, 1_800_000, [], []);
+            // The version of the subscription, its one topic, and no further data.
+            ConsumerProtocol[] protocols = [new("range", Convert.FromHexString("000000000001000174FFFFFFFF"))];
+            var consumer = new Consumer("c", null, "app", "host", 1_800_000, 1_800_000, protocols, []);
             var save = new SaveMembership("g", new Membership(1, 1, "consumer", "range", [consumer]));
             Cluster.Do("join", async member => await member.Core.Queue.Catalog.ProposeAsync(save, term: null, default));
         }

@@ -1,5 +1,4 @@
 using System.Text;
-using Sampan.Health;
 using Sampan.Lives.Tests.Loads;
 using Sampan.Lives.Tests.Machines;
 using Sampan.Lives.Tests.Members;
@@ -11,6 +10,7 @@ using Sampan.Queue.Machine;
 using Sampan.Queue.Machine.Delays;
 using Sampan.Queue.Machine.Records;
 using Sampan.Queue.Machine.State;
+using Sampan.TestSupport;
 
 namespace Sampan.Lives.Tests.Scenarios;
 
@@ -50,26 +50,12 @@ public sealed class QueueTests(Simulator simulator)
         Assert.Null(cluster.Members[0].Call(async member =>
         {
             var region = new GroupId(member.Core.Queue.Catalog.View.FindTopic("quiet")!.Regions[0]);
-            await member.Core.Queue.ProposeAsync(region, QueueCommands.SkipToClock(0), default);
+            await member.Core.Queue.ProposeAsync(region, StoredGaps.Read("skip-to-clock"), default);
             await member.KafkaAsync("21 0 #1 'quiet #1 i0 l-1 i5000");
             await quiet.WriteAsync(member);
             var earliest = Messages.EnterPartition(await member.KafkaAsync("2 1 i-1 #1 'quiet #1 i0 l-2"));
             Assert.Equal((-1, 1), (earliest.ReadInt64(), earliest.ReadInt64()));
         }));
-    });
-
-    [Fact]
-    public Task A_jump_stores_a_gap_while_a_rollback_must_stay_possible() => simulator.RunAsync(world =>
-    {
-        var cluster = new Administrator(world).Found(members: 3).UseAllParts().Cluster;
-        var names = Feature.All.TakeWhile(feature => feature != Feature.OffsetJumps).Select(feature => feature.Name);
-        var earlier = string.Join(',', names);
-        cluster.Do("hold", member => EtcdKeys.PutAsync(member, FeatureTable.HoldKey, Encoding.UTF8.GetBytes(earlier)));
-        var region = new GroupId(cluster.Members[0].Running!.Core.Queue.Catalog.View.FindTopic("orders")!.Regions[0]);
-
-        Assert.Null(cluster.Members[0].Call(async member => Assert.Equal(
-            QueueCommandKind.SkipToClock,
-            QueueCommands.KindOf(await member.Core.Queue.Skips.PlanAsync(region, isEmpty: false, default)))));
     });
 
     [Theory]
@@ -143,8 +129,9 @@ public sealed class QueueTests(Simulator simulator)
     [InlineData(30)]
     public Task A_position_in_a_partition_that_a_backup_lacks_stays_valid(int days) => simulator.RunAsync(world =>
     {
-        var admin = new Administrator(world).Found(members: 1);
-        var (cluster, node) = (admin.Cluster, admin.Cluster.Members[0]);
+        var admin = new Administrator(world);
+        admin.Cluster.Flags["kafka-skip-offsets"] = "clock";
+        var (cluster, node) = (admin.Found(members: 1).Cluster, admin.Cluster.Members[0]);
         cluster.Do("create a topic", new Messages(world, cluster, "old", partitions: 1).CreateAsync);
         var backup = admin.Save();
         admin.StopAll();

@@ -1,5 +1,6 @@
 using Sampan.Queue.Machine.State;
 using Sampan.Queue.Machine.Tests.Fixture;
+using Sampan.TestSupport;
 
 namespace Sampan.Queue.Machine.Tests;
 
@@ -104,7 +105,7 @@ public sealed class JumpTests : IDisposable
         _replica.Checkpoint();
         using var restarted = _replica.AfterPowerCut();
 
-        Assert.Equal(Now + (2L * QueueCommands.SkippedOffsets), offset);
+        Assert.Equal(Now + 2_000_000_000, offset);
         Assert.Equal(offset + 1, restarted.Read(0).Read.NextOffset);
     }
 
@@ -121,5 +122,5 @@ public sealed class JumpTests : IDisposable
     }
 
     private void Jump(bool hasGap) =>
-        _replica.Apply(hasGap ? QueueCommands.SkipToClock(0) : QueueCommands.Jump(0, TestReplica.First));
+        _replica.Apply(hasGap ? StoredGaps.Read("skip-to-clock") : QueueCommands.Jump(0, TestReplica.First));
 }

@@ -1,23 +1,21 @@
 using Sampan.Queue.Machine.State;
 using Sampan.Queue.Machine.Tests.Fixture;
+using Sampan.TestSupport;
 
 namespace Sampan.Queue.Machine.Tests;
 
-/// <summary>Purpose: after a lost majority, a region skips the offsets that lost messages may have had.</summary>
+/// <summary>Purpose: the commands of old logs store the same gaps as when they were written.</summary>
 public sealed class SkipTests
 {
-    private const long Gap = QueueCommands.SkippedOffsets;
+    private const long Gap = 1_000_000_000;
 
     private static readonly PartitionId _unknown = new(7, 1);
 
     [Fact]
-    public void Command_and_gap_keep_their_format()
+    public void A_gap_keeps_its_format()
     {
         using var replica = new TestReplica();
-        var command = QueueCommands.Skip(lastProducer: 2, firstOffset: 3, TestReplica.First);
-        replica.Apply(command);
-        Assert.Equal(
-            "06" + "0200000000000000" + "0300000000000000" + "070000000000000000000000", Convert.ToHexString(command));
+        replica.Apply(StoredGaps.Read("skip-at-3"));
         var gap = Convert.ToHexString(replica.Disk.Peek("/queue/q1/7-0-3").AsSpan(0, RecordBatch.HeaderBytes));
         Assert.Equal("0000000000000003" + "00000031" + "00000000" + "02", gap[..34]);
         Assert.Equal("0000" + "3B9AC9FF" + new string('F', 60) + "00000000", gap[42..]);
@@ -28,10 +26,10 @@ public sealed class SkipTests
     {
         using var before = new TestReplica();
         before.Append(new TestBatch(3));
-        before.Apply(QueueCommands.Skip(0, 0, _unknown));
+        before.Apply(StoredGaps.Read("skip-unknown"));
         Assert.Equal(Gap + 3, before.Append(new TestBatch(2)).Offset);
         Assert.Equal(Gap, before.Append(new TestBatch(1), _unknown).Offset);
-        before.Apply(QueueCommands.Skip(0, 0));
+        before.Apply(StoredGaps.Read("skip"));
         before.Checkpoint();
         using var restarted = before.AfterPowerCut();
         using var replica = new TestReplica();
@@ -56,7 +54,7 @@ public sealed class SkipTests
         const long Now = 1_767_225_600_000_000;
         using var before = new TestReplica();
         before.Append(new TestBatch(3));
-        before.Apply(QueueCommands.SkipToClock(0));
+        before.Apply(StoredGaps.Read("skip-to-clock"));
         var first = before.Append(new TestBatch(2)).Offset;
         Assert.InRange(first, Now, Now + 10_000_000);
         before.Checkpoint();
@@ -73,8 +71,7 @@ public sealed class SkipTests
     public void Only_a_partition_without_a_batch_begins_at_the_time()
     {
         using var replica = new TestReplica();
-        var command = QueueCommands.BeginAtClock(TestReplica.First, _unknown);
-        Assert.Equal("0A" + "070000000000000000000000" + "070000000000000001000000", Convert.ToHexString(command));
+        var command = StoredGaps.Read("begin-at-clock");
         replica.Append(new TestBatch(3));
         replica.Apply(command);
         var first = replica.Append(new TestBatch(1), _unknown).Offset;
@@ -100,7 +97,7 @@ public sealed class SkipTests
         const long FirstOffset = 5 * Gap;
         using var before = new TestReplica();
         before.Apply(QueueCommands.Drop(8));
-        before.Apply(QueueCommands.Skip(0, FirstOffset, TestReplica.First, new PartitionId(8, 0)));
+        before.Apply(StoredGaps.Read("skip-empty-region"));
         before.Append(new TestBatch(1));
         before.Trim(7);
         before.Checkpoint();
@@ -111,8 +108,10 @@ public sealed class SkipTests
         Assert.Equal(1, Assert.Single(replica.Machine.GetPartitions()).CountFrom(0));
     }
 
-    [Fact]
-    public void Producers_continue_once_with_any_number_and_their_retries_are_recognized()
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Producers_continue_once_with_any_number_and_their_retries_are_recognized(bool hasGap)
     {
         using var before = new TestReplica();
         for (var sequence = 0; sequence < 5; sequence++)
@@ -120,8 +119,9 @@ public sealed class SkipTests
             Send(before, producer: 20, sequence);
         }
 
-        before.Apply(QueueCommands.Skip(lastProducer: 10, 0));
-        before.Apply(QueueCommands.Skip(lastProducer: 10, 0));
+        var command = hasGap ? StoredGaps.Read("skip-producers") : QueueCommands.Jump(lastProducer: 10);
+        before.Apply(command);
+        before.Apply(command);
         before.Checkpoint();
         using var replica = before.AfterPowerCut();
 

@@ -52,7 +52,7 @@ internal sealed class StoreHost : IDisposable
         Readiness = new Readiness(_local, Questions);
         Questions.AnswerLater(Question.Serving, reader => Readiness.AnswerAsync(new GroupId(reader.UInt64())));
         Features = new FeatureTable(Questions, declared.ReadHoldAsync);
-        Questions.Answer(Question.Features, _ => FeatureTable.Answer());
+        Questions.Answer(Question.Features, _ => Features.Answer());
         Questions.Answer(Question.FeaturesOfAnother, Features.AnswerForAnother);
         if (_time is StoreClock clock)
         {

@@ -22,45 +22,33 @@ internal sealed class FeatureTable(StoreQuestions questions, Func<CancellationTo
     /// <inheritdoc cref="SampanGroups.ReadHoldAsync"/>
     public Func<CancellationToken, Task<string?>> ReadHoldAsync { get; } = readHold;
 
+    /// <summary>The features that this version adds. A test can set its own before the store starts.</summary>
+    public IReadOnlyList<Feature> Added { get; set; } = [];
+
+    /// <summary>The value of a hold that allows only what the previous version reads.</summary>
+    public static string SettledHold => Join([]);
+
+    /// <summary>Whether a hold is left from an upgrade before the last one, so that it omits a settled name.</summary>
+    public static bool IsOutdated(string hold) => !Feature.SettledNames.All(name => Lists(hold, name));
+
     /// <summary>Answers <see cref="Question.Features"/>.</summary>
-    public static byte[] Answer() => Encode(Feature.Told);
+    public byte[] Answer() => Encoding.UTF8.GetBytes(Join(Added));
 
     /// <summary>Answers <see cref="Question.FeaturesOfAnother"/>.</summary>
     public byte[] AnswerForAnother(ByteReader question)
     {
         var member = new StoreId(question.UInt64());
-        return Encode(Feature.Told.Where(feature => Knows(member, feature) == true));
+        return Encoding.UTF8.GetBytes(Join(Added.Where(feature => Knows(member, feature) == true)));
     }
 
-    /// <summary>
-    /// Returns why the members of a group cannot use a feature now; null if they can. A feature that is older than
-    /// <see cref="Question.Features"/> has its own <paramref name="probe"/> of a member.
-    /// </summary>
+    /// <summary>Returns why the members of a group cannot use a feature now; null if they can.</summary>
     public async Task<RaftException?> FindObstacleAsync(
-        Feature feature,
-        Configuration group,
-        Func<ulong, string> nameOf,
-        CancellationToken cancellation,
-        Func<StoreId, Task<bool?>>? probe = null)
+        Feature feature, Configuration group, Func<ulong, string> nameOf, CancellationToken cancellation)
     {
         // Members that have answered before are asked again, because they may have been rolled back.
         var members = Array.ConvertAll(group.Members.ToArray(), member => member.Store);
-        probe ??= member => AskAsync(member, feature, group, cancellation);
-        await Task.WhenAll(members.Select(member => RecordAsync(member, feature, probe(member)))).ConfigureAwait(false);
-        if (FindKnownObstacle(feature, group, nameOf) is { } obstacle)
-        {
-            return obstacle;
-        }
-
-        return await IsHeldAsync(feature, cancellation).ConfigureAwait(false)
-            ? Refusal(feature, RaftErrorCode.UnknownCommand, "new formats are held back: run `sampan upgrade finish`")
-            : null;
-    }
-
-    /// <summary>Returns the obstacle that the last answers of the members show, without asking them.</summary>
-    public RaftException? FindKnownObstacle(Feature feature, Configuration group, Func<ulong, string> nameOf)
-    {
-        var members = Array.ConvertAll(group.Members.ToArray(), member => member.Store);
+        await Task.WhenAll(members.Select(member => RefreshAsync(member, feature, group, cancellation)))
+            .ConfigureAwait(false);
         if (Array.Find(members, member => Knows(member, feature) == false) is { Value: > 0 and var old })
         {
             return Refuse(RaftErrorCode.UnknownCommand, $"member {nameOf(old)} runs an earlier release: upgrade it");
@@ -72,54 +60,41 @@ internal sealed class FeatureTable(StoreQuestions questions, Func<CancellationTo
             return Refuse(RaftErrorCode.Unavailable, $"member {nameOf(silent)} does not answer: start or remove it");
         }
 
-        return members.Length == 0
-            ? Refuse(RaftErrorCode.Unavailable, "this member does not know the others yet")
-            : null;
-
-        RaftException Refuse(RaftErrorCode code, string reason) => Refusal(feature, code, reason);
-    }
-
-    /// <summary>Asks all members again, so that a member that is rolled back and then stops does not count.</summary>
-    public Task RefreshAsync(Configuration cluster, Feature feature, CancellationToken cancellation) => Task.WhenAll(
-        cluster.Members.ToArray().Select(member =>
-            RecordAsync(member.Store, feature, AskAsync(member.Store, feature, cluster, cancellation))));
-
-    /// <summary>Whether the administrator holds a feature back.</summary>
-    public async Task<bool> IsHeldAsync(Feature feature, CancellationToken cancellation) =>
-        await ReadHoldAsync(cancellation).ConfigureAwait(false) is { } allowed && !Lists(allowed, feature);
-
-    /// <summary>Asks the members in advance, so that a feature can also be used while one of them is down.</summary>
-    public Task PrepareAsync(
-        Configuration cluster, CancellationToken cancellation, IReadOnlyList<Feature>? only = null) =>
-        Task.WhenAll(
-            from member in cluster.Members.ToArray()
-            from feature in only ?? Feature.All
-            where feature != Feature.KeyExpiry && Knows(member.Store, feature) != true
-            select RecordAsync(member.Store, feature, AskAsync(member.Store, feature, cluster, cancellation)));
-
-    /// <summary>Returns the value of a hold that keeps a rollback possible; null if no member is older.</summary>
-    public async Task<string?> SuggestHoldAsync(Configuration cluster, CancellationToken cancellation)
-    {
-        await PrepareAsync(cluster, cancellation, [Feature.All[^1]]).ConfigureAwait(false);
-        if (!IsMissing(Feature.All[^1]))
+        if (members.Length == 0)
         {
-            return null;
+            return Refuse(RaftErrorCode.Unavailable, "this member does not know the others yet");
         }
 
-        await PrepareAsync(cluster, cancellation).ConfigureAwait(false);
-        return Encoding.UTF8.GetString(Encode(Feature.All.SkipLast(1).Where(feature => !IsMissing(feature))));
+        return await ReadHoldAsync(cancellation).ConfigureAwait(false) is { } allowed && !Lists(allowed, feature.Name)
+            ? Refuse(RaftErrorCode.UnknownCommand, "new formats are held back: run `sampan upgrade finish`")
+            : null;
 
-        bool IsMissing(Feature feature) => cluster.Members.ToArray().Any(one => Knows(one.Store, feature) == false);
+        RaftException Refuse(RaftErrorCode code, string reason) =>
+            new(code, RequestOutcome.NotApplied, $"the format for {feature.Purpose} cannot be used, because {reason}");
     }
 
-    private static RaftException Refusal(Feature feature, RaftErrorCode code, string reason) =>
-        new(code, RequestOutcome.NotApplied, $"the format for {feature.Purpose} cannot be used, because {reason}");
+    /// <summary>
+    /// Returns the value of a hold that keeps a rollback possible; null if no member is older. The answers of the
+    /// members stay known, so that a feature can also be used while one of them is down.
+    /// </summary>
+    public async Task<string?> SuggestHoldAsync(Configuration cluster, CancellationToken cancellation)
+    {
+        var members = Array.ConvertAll(cluster.Members.ToArray(), member => member.Store);
+        var asked =
+            from member in members
+            from feature in Added
+            where Knows(member, feature) != true
+            select RefreshAsync(member, feature, cluster, cancellation);
+        await Task.WhenAll(asked).ConfigureAwait(false);
+        var missing = Added.Where(feature => members.Any(member => Knows(member, feature) == false)).ToArray();
+        return missing.Length == 0 ? null : Join(Added.Except(missing));
+    }
 
-    private static byte[] Encode(IEnumerable<Feature> features) =>
-        Encoding.UTF8.GetBytes(string.Join(',', features.Select(one => one.Name)));
+    private static string Join(IEnumerable<Feature> added) =>
+        string.Join(',', Feature.SettledNames.Concat(added.Select(one => one.Name)));
 
-    private static bool Lists(string names, Feature feature) =>
-        names.Split(',', StringSplitOptions.TrimEntries).Contains(feature.Name, StringComparer.Ordinal);
+    private static bool Lists(string names, string name) =>
+        names.Split(',', StringSplitOptions.TrimEntries).Contains(name, StringComparer.Ordinal);
 
     private bool? Knows(StoreId member, Feature feature)
     {
@@ -136,7 +111,7 @@ internal sealed class FeatureTable(StoreQuestions questions, Func<CancellationTo
             .ConfigureAwait(false);
         if (answers.TryGetValue(member.Value, out var names))
         {
-            return Lists(Encoding.UTF8.GetString(names), feature);
+            return Lists(Encoding.UTF8.GetString(names), feature.Name);
         }
 
         // This store may have started after that member stopped.
@@ -146,12 +121,13 @@ internal sealed class FeatureTable(StoreQuestions questions, Func<CancellationTo
         var body = StoreQuestions.Encode(member.Value);
         answers = await questions.AskAsync(others, Question.FeaturesOfAnother, body, cancellation)
             .ConfigureAwait(false);
-        return answers.Values.Any(heard => Lists(Encoding.UTF8.GetString(heard), feature)) ? true : null;
+        return answers.Values.Any(heard => Lists(Encoding.UTF8.GetString(heard), feature.Name)) ? true : null;
     }
 
-    private async Task RecordAsync(StoreId member, Feature feature, Task<bool?> answer)
+    private async Task RefreshAsync(
+        StoreId member, Feature feature, Configuration group, CancellationToken cancellation)
     {
-        var answered = await answer.ConfigureAwait(false);
+        var answered = await AskAsync(member, feature, group, cancellation).ConfigureAwait(false);
         lock (_gate)
         {
             if (answered is { } knows)

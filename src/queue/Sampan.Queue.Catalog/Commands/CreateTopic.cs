@@ -16,7 +16,7 @@ internal sealed record CreateTopic(
     : ICommand<CatalogState, TopicResult>
 {
     /// <summary>
-    /// Returns a command that every release refuses, and that adds a name to <see cref="CatalogState.RefusedTopics"/>.
+    /// Returns a command that the catalog refuses, and that adds a name to <see cref="CatalogState.RefusedTopics"/>.
     /// </summary>
     public static CreateTopic Refusal(string name) => new(name, Partitions: 0, [], []);
 

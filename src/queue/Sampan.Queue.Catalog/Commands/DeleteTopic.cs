@@ -10,10 +10,6 @@ internal sealed record DeleteTopic(string Name, long Id = 0) : ICommand<CatalogS
 {
     private const int RememberedNamesMax = 1000;
 
-    /// <summary>Whether a running consumer group has subscribed to the topic.</summary>
-    public bool IsInUse(CatalogState state) =>
-        state.Consumers.Groups.Values.Any(group => group.Membership.FindTopics()?.Contains(Name) == true);
-
     /// <inheritdoc/>
     public TopicResult Apply(CatalogState state, CommandContext context)
     {
@@ -39,4 +35,7 @@ internal sealed record DeleteTopic(string Name, long Id = 0) : ICommand<CatalogS
         state.Version++;
         return TopicResult.Done(topic);
     }
+
+    private bool IsInUse(CatalogState state) =>
+        state.Consumers.Groups.Values.Any(group => group.Membership.FindTopics()?.Contains(Name) == true);
 }

@@ -2,7 +2,7 @@ using Sampan.Queue.Catalog.Consumers;
 
 namespace Sampan.Queue.Catalog.Commands;
 
-/// <summary>A <see cref="SaveMembership"/> whose members have shares, which an earlier release would drop.</summary>
+/// <summary>A <see cref="SaveMembership"/> whose members have shares, which need format 2 of the state.</summary>
 /// <param name="Group">The name of the consumer group.</param>
 /// <param name="Membership">The members and their shares.</param>
 internal sealed record SaveShares(string Group, Membership Membership) : ICommand<CatalogState, bool>

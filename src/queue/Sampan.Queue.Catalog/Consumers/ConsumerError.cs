@@ -51,9 +51,6 @@ internal enum ConsumerError : short
     /// <summary>The user lacks the right for the consumer group.</summary>
     GroupAuthorizationFailed = 30,
 
-    /// <summary>The cluster cannot use the consumer protocol yet.</summary>
-    UnsupportedVersion = 35,
-
     /// <summary>The fields of the request contradict each other.</summary>
     InvalidRequest = 42,
 

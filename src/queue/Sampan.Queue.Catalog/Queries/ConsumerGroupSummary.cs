@@ -8,7 +8,7 @@ namespace Sampan.Queue.Catalog.Queries;
 /// <param name="Topics">The committed offsets, ordered by topic and partition.</param>
 internal sealed record ConsumerGroupSummary(string Name, int Members, TopicOffsets[] Topics)
 {
-    /// <summary>The members; null in a list of all groups, and from an earlier release.</summary>
+    /// <summary>The members; null in a list of all groups.</summary>
     public PartitionOwner[]? Owners { get; init; }
 
     /// <summary>Returns the topics with their offsets, including those that are read without a commit so far.</summary>
@@ -18,9 +18,9 @@ internal sealed record ConsumerGroupSummary(string Name, int Members, TopicOffse
         StringComparer.Ordinal);
 
     /// <summary>Returns the name of the member that has a partition, or says that there is none.</summary>
-    public string DescribeOwner(string topic, int partition) => Owners is null
-        ? "unknown"
-        : Array.Find(Owners, owner => owner.Topics.Any(
+    public string DescribeOwner(string topic, int partition) => Array.Find(
+        Owners ?? [],
+        owner => owner.Topics.Any(
             one => string.Equals(one.Topic, topic, StringComparison.Ordinal) && one.Partitions.Contains(partition)))
-            ?.Name ?? "none";
+        ?.Name ?? "none";
 }

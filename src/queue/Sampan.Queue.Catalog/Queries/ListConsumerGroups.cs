@@ -2,9 +2,7 @@ namespace Sampan.Queue.Catalog.Queries;
 
 /// <summary>Lists consumer groups with their offsets, ordered by name.</summary>
 /// <param name="Name">The name of the only group to list, or null for all.</param>
-/// <param name="After">
-/// Asks for one page, which begins after this name. An earlier release ignores it, and returns all groups.
-/// </param>
+/// <param name="After">Asks for one page, which begins after this name.</param>
 internal sealed record ListConsumerGroups(string? Name = null, string? After = null)
     : IQuery<CatalogState, ConsumerGroupSummary[]>
 {

@@ -1,7 +1,6 @@
 using Sampan.Base;
 using Sampan.Model;
 using Sampan.Queue.Machine.Delays;
-using Sampan.Queue.Machine.Format;
 using Sampan.Queue.Machine.State;
 
 namespace Sampan.Queue.Machine.Files;
@@ -9,36 +8,35 @@ namespace Sampan.Queue.Machine.Files;
 // After a restore or a lost majority, clients can know offsets and sequence numbers that this replica has never seen.
 internal sealed partial class CommandApplier
 {
-    private static SortedSet<PartitionId> ReadPartitions(ref ByteReader reader)
-    {
-        var listed = new SortedSet<PartitionId>();
-        while (reader.HasMore)
-        {
-            listed.Add(reader.Partition());
-        }
+    /// <summary>Whether a command may create a partition.</summary>
+    public bool MayExist(PartitionId id) => id.IsValid && !_state.DroppedTopics.Contains(id.Topic);
 
-        return listed;
+    /// <summary>Stores a batch in a file of its own, which begins so many offsets above the partition's end.</summary>
+    public void StoreAlone(Partition partition, ReadOnlySpan<byte> batch, long timeTicks, long skipped)
+    {
+        CloseOpenFile(partition);
+        Store(partition, batch, timeTicks, skipped);
+        CloseOpenFile(partition);
     }
 
-    private bool MayExist(PartitionId id) => id.IsValid && !_state.DroppedTopics.Contains(id.Topic);
-
-    private byte[] Begin(QueueCommandKind kind, ByteReader reader, long timeTicks)
+    private byte[] BeginWithJump(ByteReader reader, long timeTicks)
     {
-        var unused = ReadPartitions(ref reader).Where(id => MayExist(id) && !_state.Partitions.ContainsKey(id));
+        var unused = QueueCommands.ReadPartitions(ref reader)
+            .Where(id => MayExist(id) && !_state.Partitions.ContainsKey(id));
         foreach (var id in reader.IsDamaged ? [] : unused)
         {
-            Raise(new Partition(id), timeTicks, setsFloor: kind == QueueCommandKind.BeginWithJump, toClock: true);
+            JumpToClock(new Partition(id), timeTicks);
         }
 
         return [];
     }
 
-    private byte[] Skip(QueueCommandKind kind, ByteReader reader, long timeTicks)
+    private byte[] Jump(ByteReader reader, long timeTicks)
     {
-        var (lastProducer, firstOffset) = (reader.Int64(), reader.Int64());
-        var listed = ReadPartitions(ref reader);
-        var setsFloor = kind == QueueCommandKind.Jump;
-        if (reader.IsDamaged || firstOffset < 0 || firstOffset > (setsFloor ? 0 : long.MaxValue / 2))
+        var lastProducer = reader.Int64();
+        var reserved = reader.Int64();
+        var listed = QueueCommands.ReadPartitions(ref reader);
+        if (reader.IsDamaged || reserved != 0)
         {
             return [];
         }
@@ -46,8 +44,8 @@ internal sealed partial class CommandApplier
         listed.UnionWith(_state.Partitions.Keys);
         foreach (var id in listed.Where(MayExist))
         {
-            var partition = _state.Partitions.GetValueOrDefault(id) ?? new Partition(id) { EndOffset = firstOffset };
-            Raise(partition, timeTicks, setsFloor, toClock: kind != QueueCommandKind.Skip);
+            var partition = _state.Partitions.GetValueOrDefault(id) ?? new Partition(id);
+            JumpToClock(partition, timeTicks);
             partition.Producers.AllowGaps(lastProducer);
         }
 
@@ -82,7 +80,7 @@ internal sealed partial class CommandApplier
             var partition = Ensure(id, Math.Max(first, 0));
             if (first == QueueCommands.ToClock)
             {
-                Raise(partition, timeTicks, setsFloor: true, toClock: true);
+                JumpToClock(partition, timeTicks);
             }
             else
             {
@@ -134,9 +132,13 @@ internal sealed partial class CommandApplier
             {
                 SkipOffsets(partition, skipped);
             }
+            else if (_state.HasFloors)
+            {
+                JumpToClock(partition, timeTicks);
+            }
             else
             {
-                Raise(partition, timeTicks, setsFloor: _state.HasFloors, toClock: true);
+                _gaps.StoreUpToClock(partition, timeTicks);
             }
         }
 
@@ -147,23 +149,8 @@ internal sealed partial class CommandApplier
         }
     }
 
-    private void Raise(Partition partition, long timeTicks, bool setsFloor, bool toClock)
-    {
-        var next = partition.NextOffset;
-        var size = toClock ? ClockNumbers.Above(next, timeTicks) - next : QueueCommands.SkippedOffsets;
-        if (setsFloor)
-        {
-            SkipOffsets(partition, size);
-            return;
-        }
-
-        // Replicas of earlier releases store this batch, and all replicas must have the same files. A batch counts its
-        // offsets in 32 bits, so it covers only the end of a larger gap.
-        var covered = (int)Math.Min(size, QueueCommands.SkippedOffsets);
-        CloseOpenFile(partition);
-        Store(partition, RecordBatch.CreateGap(covered), timeTicks, skipped: size - covered);
-        CloseOpenFile(partition);
-    }
+    private void JumpToClock(Partition partition, long timeTicks) =>
+        SkipOffsets(partition, ClockNumbers.Above(partition.NextOffset, timeTicks) - partition.NextOffset);
 
     private void SkipOffsets(Partition partition, long count)
     {

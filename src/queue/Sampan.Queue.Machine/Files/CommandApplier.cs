@@ -1,6 +1,7 @@
 using System.Buffers;
 using Sampan.Base;
 using Sampan.MultiRaft.Abstractions;
+using Sampan.Queue.Machine.Earlier;
 using Sampan.Queue.Machine.Format;
 using Sampan.Queue.Machine.State;
 
@@ -22,10 +23,17 @@ internal sealed partial class CommandApplier
     private readonly RegionFolder _folder;
     private readonly QueueOptions _options;
     private readonly Checkpoints _checkpoints;
+    private readonly GapCommands _gaps;
 
     /// <summary>Creates the applier of a region.</summary>
-    public CommandApplier(QueueState state, RegionFolder folder, QueueOptions options, Checkpoints checkpoints) =>
-        (_state, _folder, _options, _checkpoints) = (state, folder, options, checkpoints);
+    public CommandApplier(QueueState state, RegionFolder folder, QueueOptions options, Checkpoints checkpoints)
+    {
+        _state = state;
+        _folder = folder;
+        _options = options;
+        _checkpoints = checkpoints;
+        _gaps = new GapCommands(state, this);
+    }
 
     /// <summary>The partitions that commands have changed, possibly with repetitions. The caller clears it.</summary>
     public List<PartitionId> Changed { get; } = [];
@@ -44,14 +52,21 @@ internal sealed partial class CommandApplier
             return kind == QueueCommandKind.Move ? Move(reader, command.TimeTicks) : Deliver(reader, command.TimeTicks);
         }
 
-        if (kind is QueueCommandKind.Skip or QueueCommandKind.SkipToClock or QueueCommandKind.Jump)
+        if (kind is QueueCommandKind.Skip or QueueCommandKind.SkipToClock or QueueCommandKind.BeginAtClock)
         {
-            return Skip(kind, reader, command.TimeTicks);
+            _gaps.Apply(kind, reader, command.TimeTicks);
+            return [];
         }
 
-        if (kind is QueueCommandKind.Forget or QueueCommandKind.BeginAtClock or QueueCommandKind.BeginWithJump)
+        if (kind is QueueCommandKind.Jump or QueueCommandKind.BeginWithJump)
         {
-            return kind == QueueCommandKind.Forget ? Forget(reader) : Begin(kind, reader, command.TimeTicks);
+            var ticks = command.TimeTicks;
+            return kind == QueueCommandKind.Jump ? Jump(reader, ticks) : BeginWithJump(reader, ticks);
+        }
+
+        if (kind is QueueCommandKind.Forget)
+        {
+            return Forget(reader);
         }
 
         if (kind is QueueCommandKind.BeginAt or QueueCommandKind.Continue)

@@ -67,18 +67,6 @@ internal sealed class QueueState
     public IEnumerable<PartitionFile> Files =>
         Sorted().SelectMany(partition => partition.AllFiles).Concat(Uploads.Files);
 
-    /// <summary>Whether a partition has applied a command of a compaction. Any thread.</summary>
-    public bool HasCompactions
-    {
-        get
-        {
-            lock (Gate)
-            {
-                return Partitions.Values.Any(partition => partition.Revision > 0);
-            }
-        }
-    }
-
     private static ReadOnlySpan<byte> Magic => "SQST"u8;
 
     /// <summary>Whether an encoded state is intact.</summary>
@@ -271,7 +259,7 @@ internal sealed class QueueState
             return SkippedByRestore is null ? FormatWithFloors : FormatWithSkip;
         }
 
-        if (HasCompactions || Uploads.LastId > 0)
+        if (Partitions.Values.Any(partition => partition.Revision > 0) || Uploads.LastId > 0)
         {
             return FormatWithNewFiles;
         }

@@ -122,12 +122,6 @@ internal sealed class MessageBackup(
         _members = [.. members.Where(queue.IsConnected)];
         var answers = await AskAsync(_members).ConfigureAwait(false);
         _members = [.. answers.Keys.OrderBy(member => member != queue.StoreId)];
-        if (hasAll && Array.Find(_members, member => answers[member].Length == 0) is > 0 and var old)
-        {
-            var reason = $"member {queue.Regions.Replicas.State.NameOf(old)} runs an earlier release, which cannot "
-                + "back up all messages: upgrade it, or pass --messages=false";
-            throw new RaftException(RaftErrorCode.InvalidRequest, RequestOutcome.NotApplied, reason);
-        }
     }
 
     private async Task RenewAsync()

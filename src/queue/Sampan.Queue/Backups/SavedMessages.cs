@@ -97,8 +97,7 @@ internal sealed class SavedMessages
     [
         HasAll ? "The backup has all messages and consumer offsets."
         : Omissions is null ? "The backup is from an earlier release, and has no messages or consumer offsets."
-        : "The backup has delayed messages and dead letters. Other messages and consumer offsets need "
-            + "`save --messages`.",
+        : "The backup has delayed messages and dead letters, but no other messages or consumer offsets.",
         .. (Omissions ?? []).Select(line => $"Warning: the backup lacks messages of {line}."),
     ];
 

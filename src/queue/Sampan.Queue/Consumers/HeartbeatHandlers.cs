@@ -1,5 +1,3 @@
-using Sampan.Health;
-using Sampan.MultiRaft.Abstractions;
 using Sampan.Queue.Catalog.Consumers;
 using Sampan.Queue.Hosting;
 using Sampan.Queue.Kafka;
@@ -100,14 +98,6 @@ internal sealed class HeartbeatHandlers(QueueStore store)
 
         if (problem is null && request.Epoch == MemberHeartbeat.Joins)
         {
-            if (await store.Catalog.FindFormatObstacleAsync(Feature.ConsumerProtocol, cancellation)
-                .ConfigureAwait(false) is { } stop)
-            {
-                var isFinal = stop.Code == RaftErrorCode.UnknownCommand;
-                problem = (
-                    isFinal ? ConsumerError.UnsupportedVersion : ConsumerError.CoordinatorLoadInProgress, stop.Message);
-            }
-
             var isFull = await store.Consumers.IsFullForAsync(request.Group, cancellation).ConfigureAwait(false);
             request = request with { IsCatalogFull = isFull };
         }

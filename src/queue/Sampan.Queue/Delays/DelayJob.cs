@@ -93,8 +93,7 @@ internal sealed class DelayJob(QueueStore queue, StoreHost host, ILogger logger)
         var step = stage.Plan(machine.Group, leaving, new CatalogTargets(view), Now);
         foreach (var target in step.Targets)
         {
-            if (view.FindTopic(target.Topic) is { } topic
-                && await queue.Skips.PlanBeginAsync(topic, target.Number, stopping).ConfigureAwait(false) is { } jump)
+            if (view.FindTopic(target.Topic) is { } topic && queue.Skips.PlanBegin(topic, target.Number) is { } jump)
             {
                 await ProposeAsync(new GroupId(topic.Regions[target.Number]), jump, stopping).ConfigureAwait(false);
             }

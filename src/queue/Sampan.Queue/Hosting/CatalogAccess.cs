@@ -1,6 +1,5 @@
 using Sampan.Composition;
 using Sampan.GroupAccess;
-using Sampan.Health;
 using Sampan.Machine;
 using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
@@ -54,9 +53,6 @@ internal sealed class CatalogAccess
 
     /// <summary>The group of the catalog.</summary>
     public static GroupId Id => new(2);
-
-    /// <summary>Returns the name of a store, for a message.</summary>
-    public required Func<ulong, string> NameOf { get; init; }
 
     /// <summary>Lets proposals wait for a backup.</summary>
     public required BackupHolds Holds { private get; init; }
@@ -136,7 +132,11 @@ internal sealed class CatalogAccess
     /// <summary>Returns <see cref="View"/> after a linearizable read.</summary>
     public async ValueTask<CatalogView> ReadViewAsync(CancellationToken cancellation)
     {
-        if (!_detour.IsNeeded || !await TryCopyViewAsync(cancellation).ConfigureAwait(false))
+        if (_detour.IsNeeded)
+        {
+            await CopyViewAsync(cancellation).ConfigureAwait(false);
+        }
+        else
         {
             await ReadAsync(static _ => true, ReadConsistency.Linearizable, cancellation).ConfigureAwait(false);
         }
@@ -165,23 +165,6 @@ internal sealed class CatalogAccess
         return await _client.Value.ProposeAsync(command, term, cancellation).ConfigureAwait(false);
     }
 
-    /// <summary>Returns why the catalog cannot begin to use the format of a feature; null if it can, or has.</summary>
-    public async Task<RaftException?> FindFormatObstacleAsync(Feature feature, CancellationToken cancellation)
-    {
-        try
-        {
-            var members = new LocalChannel(Id, _host).Group.Status.Configuration;
-            return View.Format >= (feature == Feature.PartitionLives ? CatalogState.LivesFormat : 2)
-                ? null
-                : await _host.Features.FindObstacleAsync(feature, members, NameOf, cancellation)
-                    .ConfigureAwait(false);
-        }
-        catch (RaftException failure)
-        {
-            return failure;
-        }
-    }
-
     /// <summary>
     /// Declares the job that keeps this member's address in the catalog. The leader also removes the addresses of
     /// former members.
@@ -191,21 +174,10 @@ internal sealed class CatalogAccess
         NextChange = () => Changes.Next,
     };
 
-    // Returns false if the other member runs an earlier release.
-    private async Task<bool> TryCopyViewAsync(CancellationToken cancellation)
+    private async Task CopyViewAsync(CancellationToken cancellation)
     {
-        CatalogState? state;
-        try
-        {
-            state = await _detourClient.Value
-                .ReadAsync(new CopyView(View.Version), ReadConsistency.Linearizable, cancellation)
-                .ConfigureAwait(false);
-        }
-        catch (RaftException failure) when (failure.Code is RaftErrorCode.InvalidRequest or RaftErrorCode.ReadFailed)
-        {
-            return false;
-        }
-
+        var state = await _detourClient.Value
+            .ReadAsync(new CopyView(View.Version), ReadConsistency.Linearizable, cancellation).ConfigureAwait(false);
         if (state is not null)
         {
             var copy = CatalogView.Of(state, previous: null);
@@ -216,8 +188,6 @@ internal sealed class CatalogAccess
 
             Changes.Raise();
         }
-
-        return true;
     }
 
     private async Task RegisterAsync(CancellationToken stopping)
@@ -225,7 +195,7 @@ internal sealed class CatalogAccess
         if (_registered.Task.IsCompleted && _detour.IsNeeded)
         {
             // This member may still lead regions, and must learn that their topics have changed.
-            await TryCopyViewAsync(stopping).ConfigureAwait(false);
+            await CopyViewAsync(stopping).ConfigureAwait(false);
         }
 
         if (!_registered.Task.IsCompleted || !IsRegistered(View))
@@ -234,8 +204,7 @@ internal sealed class CatalogAccess
             _registered.TrySetResult();
         }
 
-        if (View.FindMember(_options.StoreId) is { } own && !_options.Listeners.SequenceEqual(own.Listeners ?? [])
-            && await FindFormatObstacleAsync(Feature.KafkaListeners, stopping).ConfigureAwait(false) is null)
+        if (View.FindMember(_options.StoreId) is { } own && !_options.Listeners.SequenceEqual(own.Listeners ?? []))
         {
             await ProposeAsync(new SetListeners(own.Store, _options.Listeners), term: null, stopping)
                 .ConfigureAwait(false);
@@ -257,19 +226,7 @@ internal sealed class CatalogAccess
 
     private async Task DemandAsync(CancellationToken cancellation)
     {
-        try
-        {
-            await _host.EnsureGroupAsync(Id, cancellation).ConfigureAwait(false);
-        }
-        catch (RaftException exception) when (exception.Code == RaftErrorCode.UnknownCommand)
-        {
-            throw new RaftException(
-                exception.Code,
-                exception.Outcome,
-                $"the message queue cannot start while a member runs an earlier release: {exception.Message}",
-                exception);
-        }
-
+        await _host.EnsureGroupAsync(Id, cancellation).ConfigureAwait(false);
         await ChangeSignal.WaitAsync(_registered.Task, _options.RequestTimeout, _time, cancellation)
             .ConfigureAwait(false);
         if (!_registered.Task.IsCompleted)

@@ -1,8 +1,6 @@
 using System.Globalization;
 using Sampan.Composition;
-using Sampan.Health;
 using Sampan.Io;
-using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Queue.Catalog;
 using Sampan.Queue.Machine;
@@ -30,9 +28,6 @@ internal sealed class CompactionJob(QueueStore queue, StoreHost host)
     // Guards the failures.
     private readonly Lock _gate = new();
     private readonly Dictionary<PartitionId, Failure> _failures = [];
-
-    /// <summary>Whether a replica of this member has the format of compactions.</summary>
-    public static bool IsInUse(QueueStore queue) => queue.Machines.Machines.Any(one => one.State.HasCompactions);
 
     /// <summary>Returns the rules of a topic; null if it is not compacted.</summary>
     public CompactionRules? RulesOf(Topic? topic)
@@ -91,7 +86,6 @@ internal sealed class CompactionJob(QueueStore queue, StoreHost host)
             BatchBytesMax = (int)Math.Clamp(
                 queue.Options.MemoryBytes / MemoryShare, ExpandedBytes.SizeBytesMax, RecordBatch.LargeBytesMax),
         };
-        var allowed = new Lazy<Task>(() => RequireFeatureAsync(stopping));
         var relevant = new HashSet<PartitionId>();
         foreach (var machine in queue.Machines.Machines)
         {
@@ -104,8 +98,7 @@ internal sealed class CompactionJob(QueueStore queue, StoreHost host)
                 if (run.IsDue && queue.Leads(machine.Group))
                 {
                     relevant.Add(id);
-                    await TryAsync(id, run, CompactAsync(machine, id, (run, rules), allowed, stopping))
-                        .ConfigureAwait(false);
+                    await TryAsync(id, run, CompactAsync(machine, id, run, rules, stopping)).ConfigureAwait(false);
                 }
                 else if (rules is not null && last?.UnreadableOffset >= status.StartOffset)
                 {
@@ -145,8 +138,7 @@ internal sealed class CompactionJob(QueueStore queue, StoreHost host)
         catch (Exception thrown) when (
             thrown is RaftException or StorageDamagedException or FileSystemException or InvalidDataException)
         {
-            var isTransient = thrown is RaftException { Code: not RaftErrorCode.UnknownCommand };
-            failure = new(thrown.Message, isTransient ? (last?.Count ?? 0) + 1 : TransientFailuresMax);
+            failure = new(thrown.Message, thrown is RaftException ? (last?.Count ?? 0) + 1 : TransientFailuresMax);
         }
 
         lock (_gate)
@@ -156,14 +148,9 @@ internal sealed class CompactionJob(QueueStore queue, StoreHost host)
     }
 
     private async Task CompactAsync(
-        QueueMachine machine,
-        PartitionId id,
-        (CompactionRun Run, CompactionRules? Rules) plan,
-        Lazy<Task> allowed,
-        CancellationToken stopping)
+        QueueMachine machine, PartitionId id, CompactionRun run, CompactionRules? rules, CancellationToken stopping)
     {
-        await allowed.Value.ConfigureAwait(false);
-        using var commands = plan.Run.Run().TakeWhile(_ => !stopping.IsCancellationRequested).OfType<byte[]>()
+        using var commands = run.Run().TakeWhile(_ => !stopping.IsCancellationRequested).OfType<byte[]>()
             .GetEnumerator();
         while (await host.RunBlockingAsync("queue-compaction", commands.MoveNext).ConfigureAwait(false))
         {
@@ -171,7 +158,7 @@ internal sealed class CompactionJob(QueueStore queue, StoreHost host)
             var view = QueueCommands.KindOf(commands.Current) == QueueCommandKind.Replace
                 ? await queue.Catalog.ReadViewAsync(stopping).ConfigureAwait(false)
                 : queue.Catalog.View;
-            if (RulesOf(view.FindTopic(id.Topic)) != plan.Rules || !queue.Leads(machine.Group)
+            if (RulesOf(view.FindTopic(id.Topic)) != rules || !queue.Leads(machine.Group)
                 || (await queue.ProposeAsync(machine.Group, commands.Current, stopping).ConfigureAwait(false)).IsEmpty)
             {
                 return;
@@ -179,18 +166,6 @@ internal sealed class CompactionJob(QueueStore queue, StoreHost host)
         }
 
         stopping.ThrowIfCancellationRequested();
-    }
-
-    // After the first compaction, no member can return to an earlier release, so one that is down is no obstacle.
-    private async Task RequireFeatureAsync(CancellationToken stopping)
-    {
-        var members = queue.Catalog.Status?.Configuration ?? Configuration.Empty;
-        if (!IsInUse(queue) && await host.Features
-            .FindObstacleAsync(Feature.TopicCompaction, members, queue.Regions.Replicas.State.NameOf, stopping)
-            .ConfigureAwait(false) is { } obstacle)
-        {
-            throw obstacle;
-        }
     }
 
     private sealed record Failure(string Reason, int Count, long? UnreadableOffset = null);

@@ -1,6 +1,3 @@
-using Sampan.Composition;
-using Sampan.GroupAccess;
-using Sampan.Health;
 using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Placement;
@@ -16,7 +13,7 @@ namespace Sampan.Queue.Hosting;
 /// Decides where the offsets of a partition continue after messages were lost or deleted. Consumers still have their
 /// positions in those messages, and must not skip new ones. Any thread.
 /// </summary>
-internal sealed class OffsetSkip(QueueStore queue, StoreHost host)
+internal sealed class OffsetSkip(QueueStore queue)
 {
     // Where offsets jump, a topic that is created so soon after a restore jumps too, because it may be one that the
     // backup lacks. So may a new partition of an older topic.
@@ -45,23 +42,20 @@ internal sealed class OffsetSkip(QueueStore queue, StoreHost host)
         }
     }
 
-    /// <summary>Whether a replica of this member has the format of jumps, so that no member can be older.</summary>
-    public bool HasJumped => queue.Machines.Machines.Any(machine => machine.State.HasFloors);
-
     /// <summary>
     /// Precedes each write, and each read beyond the end. If the partition has had no batch, and clients may know the
     /// offsets of an earlier topic with this name, it begins above them. Throws a <see cref="RaftException"/>.
     /// </summary>
     public async ValueTask BeginAsync(Topic topic, int number, CancellationToken cancellation)
     {
-        if (await PlanBeginAsync(topic, number, cancellation).ConfigureAwait(false) is { } command)
+        if (PlanBegin(topic, number) is { } command)
         {
             await queue.ProposeAsync(new GroupId(topic.Regions[number]), command, cancellation).ConfigureAwait(false);
         }
     }
 
     /// <summary>Returns the command of <see cref="BeginAsync"/>, if any. The view may lack the topic.</summary>
-    public async ValueTask<byte[]?> PlanBeginAsync(Topic topic, int number, CancellationToken cancellation)
+    public byte[]? PlanBegin(Topic topic, int number)
     {
         var region = new GroupId(topic.Regions[number]);
         if ((topic.FirstOffsetOf(number) == 0 && !BeginsWithJump(topic, number)) || DelayedTopic.Is(topic.Name)
@@ -76,29 +70,7 @@ internal sealed class OffsetSkip(QueueStore queue, StoreHost host)
             return QueueCommands.BeginAt(firsts);
         }
 
-        PartitionId[] partitions = [.. PartitionsOf(topic, region).Where(id => BeginsWithJump(topic, id.Number))];
-        return await MayJumpAsync(cancellation).ConfigureAwait(false) ? QueueCommands.BeginWithJump(partitions)
-            : await MayUseClockAsync(cancellation).ConfigureAwait(false) ? QueueCommands.BeginAtClock(partitions)
-            : null;
-    }
-
-    /// <summary>Throws a <see cref="RaftException"/> if the next topic with this name could not get its gap.</summary>
-    public async Task RequireGapAsync(DeleteTopic deletion, CancellationToken cancellation)
-    {
-        if (!await host.Features.IsHeldAsync(Feature.ClockOffsets, cancellation).ConfigureAwait(false))
-        {
-            return;
-        }
-
-        var isInUse = new StateReader<CatalogState, bool>(deletion.IsInUse);
-        await new LocalChannel(CatalogAccess.Id, host).Group
-            .ReadAsync(isInUse, ReadConsistency.Linearizable, cancellation).ConfigureAwait(false);
-        if (isInUse.Result)
-        {
-            var reason = $"consumers have subscribed to {deletion.Name}, and would skip the messages of a new topic "
-                + "with this name while new formats are held back: stop them, or run `sampan upgrade finish`";
-            throw new RaftException(RaftErrorCode.UnknownCommand, RequestOutcome.NotApplied, reason) { IsFinal = true };
-        }
+        return QueueCommands.BeginWithJump(PartitionsOf(topic, region).Where(id => BeginsWithJump(topic, id.Number)));
     }
 
     /// <summary>Returns the command for a region that has lost messages, and that this member continues.</summary>
@@ -129,20 +101,7 @@ internal sealed class OffsetSkip(QueueStore queue, StoreHost host)
             return QueueCommands.Continue(NextProducerId.LowestAt(now), skipped, firsts);
         }
 
-        // After a recovery, the region has no other member, which could run a release without the newer command.
-        if (queue.IsRecovering || await MayJumpAsync(cancellation).ConfigureAwait(false))
-        {
-            return QueueCommands.Jump(NextProducerId.LowestAt(now), partitions);
-        }
-
-        if (await MayUseClockAsync(cancellation).ConfigureAwait(false))
-        {
-            return QueueCommands.SkipToClock(NextProducerId.LowestAt(now), partitions);
-        }
-
-        // Without a replica, no end offset is known, so the gap ends at the time.
-        var first = ClockNumbers.Above(QueueCommands.SkippedOffsets, now.UtcTicks) - QueueCommands.SkippedOffsets;
-        return QueueCommands.Skip(NextProducerId.LowestAt(now), firstOffset: isEmpty ? first : 0, partitions);
+        return QueueCommands.Jump(NextProducerId.LowestAt(now), partitions);
     }
 
     /// <summary>Returns the partitions of a topic that are in one region.</summary>
@@ -172,19 +131,12 @@ internal sealed class OffsetSkip(QueueStore queue, StoreHost host)
         return queue.Options.SkippedOffsets is null && topic.Id - RestoredMs < _recreationTime.TotalMilliseconds;
     }
 
-    // Stores the new lives of a region's partitions, unless a rollback must stay possible.
+    // Stores the new lives of a region's partitions, unless the cluster has lost its catalog.
     private async Task<bool> MaybeCutAsync(GroupId region, bool isEmpty, CancellationToken cancellation)
     {
         if (queue.Catalog.Status is null)
         {
             return false;
-        }
-
-        var isRecovery = queue.IsRecovering;
-        if (!isRecovery && await queue.Catalog.FindFormatObstacleAsync(Feature.PartitionLives, cancellation)
-            .ConfigureAwait(false) is { } obstacle)
-        {
-            return obstacle.Code == RaftErrorCode.UnknownCommand ? false : throw obstacle;
         }
 
         // What the replica has not applied yet belongs to the new life, so consumers read it again.
@@ -200,28 +152,5 @@ internal sealed class OffsetSkip(QueueStore queue, StoreHost host)
         var term = queue.FindReplicas(region).Leader == 0 ? lost.Term + ClockNumbers.SkippedTerms : lost.Term;
         var cut = new CutPartitions(region.Value, lost, term, queue.Options.SkippedOffsets is null ? null : ends);
         return await queue.Catalog.ProposeAsync(cut, term: null, cancellation).ConfigureAwait(false);
-    }
-
-    // A stored gap does no harm, so the caller does not wait for a member whose release is unknown.
-    private async Task<bool> MayJumpAsync(CancellationToken cancellation) => HasJumped
-        || (queue.Catalog.Status?.Configuration is { } members && await host.Features
-            .FindObstacleAsync(Feature.OffsetJumps, members, queue.Regions.Replicas.State.NameOf, cancellation)
-            .ConfigureAwait(false) is null);
-
-    // Only an earlier release or a hold justifies offsets that can repeat. For a member whose release is unknown, such
-    // as a removed one that the catalog still lists, the caller tries again.
-    private async Task<bool> MayUseClockAsync(CancellationToken cancellation)
-    {
-        var features = host.Features;
-        if (queue.Catalog.Status?.Configuration is not { } members
-            || await features.IsHeldAsync(Feature.ClockOffsets, cancellation).ConfigureAwait(false))
-        {
-            return false;
-        }
-
-        var obstacle = await features
-            .FindObstacleAsync(Feature.ClockOffsets, members, queue.Regions.Replicas.State.NameOf, cancellation)
-            .ConfigureAwait(false);
-        return obstacle?.Code == RaftErrorCode.Unavailable ? throw obstacle : obstacle is null;
     }
 }

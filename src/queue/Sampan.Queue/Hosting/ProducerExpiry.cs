@@ -1,5 +1,4 @@
 using Sampan.Composition;
-using Sampan.Health;
 using Sampan.MultiRaft.Abstractions;
 
 namespace Sampan.Queue.Hosting;
@@ -14,7 +13,7 @@ internal sealed class ProducerExpiry(QueueStore queue, StoreHost host)
 
     private static readonly TimeSpan _warningInterval = TimeSpan.FromHours(1);
 
-    private (string? Text, long Time) _warning;
+    private long? _warnedAt;
 
     /// <summary>The interval between two checks.</summary>
     public static TimeSpan Interval { get; } = TimeSpan.FromSeconds(10);
@@ -22,7 +21,7 @@ internal sealed class ProducerExpiry(QueueStore queue, StoreHost host)
     /// <summary>Proposes the commands that are due now.</summary>
     public Task CheckAsync(CancellationToken stopping) => CheckAsync(queue.Time.GetUtcNow(), stopping);
 
-    /// <summary>Proposes the commands that are due at this time, if all members can apply them.</summary>
+    /// <summary>Proposes the commands that are due at this time.</summary>
     public async Task CheckAsync(DateTimeOffset now, CancellationToken stopping)
     {
         var idleBeforeTicks = now.AddMinutes(-IdleMinutesMin).UtcTicks;
@@ -30,27 +29,12 @@ internal sealed class ProducerExpiry(QueueStore queue, StoreHost host)
             machine => machine.State.Producers.PlanForgetting(queue.RegionProducersMax, idleBeforeTicks),
             (machine, command) => (machine.Group, Command: command)).ToArray();
 
-        if (queue.Catalog.Status?.Configuration is not { } members)
-        {
-            return;
-        }
-
-        await host.Features.PrepareAsync(members, stopping).ConfigureAwait(false);
         if (plan.Length == 0)
         {
             return;
         }
 
-        var state = queue.Regions.Replicas.State;
-        if (await host.Features.FindObstacleAsync(Feature.ProducerExpiry, members, state.NameOf, stopping)
-            .ConfigureAwait(false) is { } obstacle)
-        {
-            Warn(obstacle.Message);
-            return;
-        }
-
-        Warn($"the queue uses half of kafka-max-producers, so it forgets producers after {IdleMinutesMin} idle minutes "
-            + "at the earliest instead of after a day: make applications reuse their producers");
+        MaybeWarn();
         foreach (var (region, command) in plan)
         {
             try
@@ -64,13 +48,14 @@ internal sealed class ProducerExpiry(QueueStore queue, StoreHost host)
         }
     }
 
-    private void Warn(string text)
+    private void MaybeWarn()
     {
-        if (!string.Equals(text, _warning.Text, StringComparison.Ordinal)
-            || queue.Time.GetElapsedTime(_warning.Time) >= _warningInterval)
+        if (_warnedAt is not { } last || queue.Time.GetElapsedTime(last) >= _warningInterval)
         {
-            _warning = (text, queue.Time.GetTimestamp());
-            host.Events.OnRemark(text);
+            _warnedAt = queue.Time.GetTimestamp();
+            host.Events.OnRemark(
+                $"the queue uses half of kafka-max-producers, so it forgets producers after {IdleMinutesMin} idle "
+                + "minutes at the earliest instead of after a day: make applications reuse their producers");
         }
     }
 }

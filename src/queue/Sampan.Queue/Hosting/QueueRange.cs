@@ -29,9 +29,6 @@ internal sealed class QueueRange : GroupRange
         ServesClientsOn = id => regions.Replicas.State.Stores.GetValueOrDefault(id)?.Report.HasKafkaAddress != false;
     }
 
-    /// <summary>Whether all members know the commands for large batches.</summary>
-    public required Func<bool> AllowsUploads { get; init; }
-
     /// <inheritdoc/>
     public override bool IsShortOfSpace => (_disk.Objection() ?? _regions.Space.ObjectionToMessages()) is not null;
 
@@ -39,15 +36,24 @@ internal sealed class QueueRange : GroupRange
     public override IReadOnlyList<StoreId> StoresOf(GroupId group) => _regions.Replicas.Of(group);
 
     /// <inheritdoc/>
-    public override RaftException? ObjectionTo(ReadOnlySpan<byte> request, bool isCommand) =>
-        !isCommand ? null
-        : QueueCommands.NameOf(request) is null ? ObjectionOfDisk(request)
-        : QueueCommands.KindOf(request) is QueueCommandKind.BeginUpload or QueueCommandKind.AddPart && AllowsUploads()
-            ? ObjectionOfDisk(request)
-        : new RaftException(
+    public override RaftException? ObjectionTo(ReadOnlySpan<byte> request, bool isCommand)
+    {
+        if (!isCommand)
+        {
+            return null;
+        }
+
+        var isUpload = QueueCommands.KindOf(request) is QueueCommandKind.BeginUpload or QueueCommandKind.AddPart;
+        if (isUpload || QueueCommands.NameOf(request) is null)
+        {
+            return ObjectionOfDisk(request);
+        }
+
+        return new RaftException(
             RaftErrorCode.InvalidRequest,
             RequestOutcome.NotApplied,
             "the queue region cannot read the command: the caller and the store have different versions of Sampan");
+    }
 
     /// <summary>
     /// Returns why a disk has no space for a command; null if there is enough, or if the command deletes. If the region

@@ -51,7 +51,7 @@ internal sealed class QueueStore : IPlacedQueue
         _retries = new RequestRetries(options.RequestTimeout, time);
         _leaderless = new LeaderlessRegions(options.ElectionTimeout, time);
         Holds = new BackupHolds(time);
-        Catalog = new(options, host, time) { NameOf = store => regions.Replicas.State.NameOf(store), Holds = Holds };
+        Catalog = new(options, host, time) { Holds = Holds };
         Consumers = new CoordinatorHost(Catalog, options, time);
         Disk = new DiskWait(time, warning => host.Events.OnRemark(warning));
         Machines = new QueueMachineFactory(
@@ -65,9 +65,9 @@ internal sealed class QueueStore : IPlacedQueue
             KeepsFiles = () => Holds.KeepsFiles && !regions.Space.RefusesMessages,
             OnDamage = damage => options.Events.OnDamage(damage.Message),
         };
-        Settings = new SettingAdmission(this, host);
-        Range = new QueueRange(Machines, regions, Disk, IsConnected) { AllowsUploads = () => Settings.AreExtended };
-        Skips = new OffsetSkip(this, host);
+        Settings = new SettingAdmission(this);
+        Range = new QueueRange(Machines, regions, Disk, IsConnected);
+        Skips = new OffsetSkip(this);
         Deletion = new TopicDeletion(this, host);
         Placement = new QueuePlacement(host, regions, this);
         Outbox = new OutboxTopics(this);
@@ -134,14 +134,9 @@ internal sealed class QueueStore : IPlacedQueue
     /// </summary>
     public long RegionProducersMax => Math.Max(1, Options.ProducersMax / Math.Max(1, Machines.Count));
 
-    /// <summary>Whether the regions are being repaired after <c>sampan recover</c>.</summary>
-    public bool IsRecovering => _host.StatusOf(RegionNumber.Placement)?.Configuration.RecoveryGeneration
-        > Regions.Replicas.State.RecoveryGeneration;
-
     /// <summary>
     /// Makes the cluster create the catalog, unless it exists, and waits until this member's copy is up to date and has
-    /// its address. Later calls complete at once. Fails with <see cref="RaftErrorCode.UnknownCommand"/> while a member
-    /// runs a release without the queue.
+    /// its address. Later calls complete at once.
     /// </summary>
     public Task EnsureAsync(CancellationToken cancellation) => Catalog.EnsureAsync(cancellation);
 

@@ -1,5 +1,3 @@
-using Sampan.Composition;
-using Sampan.Health;
 using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Queue.Catalog;
@@ -8,16 +6,13 @@ using Sampan.Queue.Catalog.Commands;
 namespace Sampan.Queue.Hosting;
 
 /// <summary>
-/// Checks what the catalog cannot know about the settings of a topic: whether the topic has the replicas for them, and
-/// whether all members know their format. Any thread.
+/// Checks what the catalog cannot know about the settings of a topic: whether the topic has the replicas for them. Any
+/// thread.
 /// </summary>
-internal sealed class SettingAdmission(QueueStore queue, StoreHost host)
+internal sealed class SettingAdmission(QueueStore queue)
 {
     // An application that is written for three members also runs against a developer's single member.
     private const int UsualMajority = 2;
-
-    /// <summary>Whether a topic uses <see cref="Feature.TopicSettings"/>.</summary>
-    public bool AreExtended => queue.Catalog.View.Topics.Any(topic => topic.HasExtendedSettings);
 
     /// <summary>Returns the lowest number of voters of these regions; null if no region is known.</summary>
     public int? CountReplicas(IEnumerable<ulong> regions) => regions.Distinct().Where(region => region != 0)
@@ -61,12 +56,10 @@ internal sealed class SettingAdmission(QueueStore queue, StoreHost host)
     {
         switch (command)
         {
-            case CreateExtendedTopic { Command: { Settings: { } settings } create }:
-                return await CheckAsync(create, cancellation).ConfigureAwait(false)
-                    ?? await CheckFormatAsync(settings, cancellation).ConfigureAwait(false);
-            case ChangeExtendedSettings { Command: { Changes: { } changes } change }:
-                return await CheckAsync(change, cancellation).ConfigureAwait(false)
-                    ?? await CheckFormatAsync(changes.Select(SettingOf), cancellation).ConfigureAwait(false);
+            case CreateExtendedTopic { Command: { Settings: not null } create }:
+                return await CheckAsync(create, cancellation).ConfigureAwait(false);
+            case ChangeExtendedSettings { Command: { Changes: not null } change }:
+                return await CheckAsync(change, cancellation).ConfigureAwait(false);
             case CreateTopic { Settings.Length: > 0 } create when create.Check() is null:
                 // An application that creates its topics at each start must learn that they exist.
                 return await ReadAsync(create.Name, cancellation).ConfigureAwait(false) is null
@@ -78,8 +71,6 @@ internal sealed class SettingAdmission(QueueStore queue, StoreHost host)
             default:
                 return null;
         }
-
-        static TopicSetting SettingOf(SettingChange change) => new(change.Name, change.Value);
     }
 
     /// <summary>Returns why a new topic in these regions cannot have a replication factor, or null.</summary>
@@ -104,22 +95,5 @@ internal sealed class SettingAdmission(QueueStore queue, StoreHost host)
 
         queue.Options.Events.OnRisk(topic, $"{shortfall}. With kafka-require-replicas, such a request is refused");
         return null;
-    }
-
-    private async Task<string?> CheckFormatAsync(IEnumerable<TopicSetting> settings, CancellationToken cancellation)
-    {
-        await queue.EnsureAsync(cancellation).ConfigureAwait(false);
-        if (AreExtended || queue.Catalog.Status?.Configuration is not { } members)
-        {
-            return null;
-        }
-
-        var obstacle = await host.Features
-            .FindObstacleAsync(Feature.TopicSettings, members, queue.Regions.Replicas.State.NameOf, cancellation)
-            .ConfigureAwait(false);
-        var name = settings.FirstOrDefault(setting => !TopicSettings.IsBasic(setting))?.Name ?? "the setting";
-        return obstacle is null ? null
-            : obstacle.Code == RaftErrorCode.UnknownCommand ? $"{name} cannot have this value yet: {obstacle.Message}"
-            : throw obstacle;
     }
 }

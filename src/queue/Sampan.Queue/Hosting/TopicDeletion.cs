@@ -1,5 +1,4 @@
 using Sampan.Composition;
-using Sampan.Health;
 using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Queue.Catalog;
@@ -27,27 +26,12 @@ internal sealed class TopicDeletion(QueueStore queue, StoreHost host)
         DeleteTopic deletion, Func<ValueTask<TResult>> propose, CancellationToken cancellation)
     {
         var topic = (await queue.Catalog.ReadViewAsync(cancellation).ConfigureAwait(false)).FindTopic(deletion.Name);
-        if (topic is null || (deletion.Id != 0 && deletion.Id != topic.Id))
-        {
-            return await propose().ConfigureAwait(false);
-        }
-
-        if (await queue.Catalog.FindFormatObstacleAsync(Feature.PartitionLives, cancellation).ConfigureAwait(false)
-            is null)
+        if (topic is not null && (deletion.Id == 0 || deletion.Id == topic.Id))
         {
             await EndAsync(topic).ConfigureAwait(false);
-            return await propose().ConfigureAwait(false);
         }
 
-        // Earlier releases finish only a deletion that the catalog knows.
-        await queue.Skips.RequireGapAsync(deletion, cancellation).ConfigureAwait(false);
-        var result = await propose().ConfigureAwait(false);
-        if (queue.Catalog.View.FindTopic(topic.Id) is null)
-        {
-            await DropAsync(topic).ConfigureAwait(false);
-        }
-
-        return result;
+        return await propose().ConfigureAwait(false);
     }
 
     // A caller that gives up must not lose the ends, which the regions return only once.

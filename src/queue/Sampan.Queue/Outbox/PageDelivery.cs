@@ -156,7 +156,7 @@ internal sealed class PageDelivery(QueueStore queue, StoreHost host, StoredOutbo
     {
         foreach (var number in numbers)
         {
-            if (await queue.Skips.PlanBeginAsync(topic, number, stopping).ConfigureAwait(false) is { } command)
+            if (queue.Skips.PlanBegin(topic, number) is { } command)
             {
                 await ProposeAsync(new GroupId(numbers.Key), command).ConfigureAwait(false);
                 return;

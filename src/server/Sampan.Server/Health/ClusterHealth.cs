@@ -27,10 +27,9 @@ internal sealed class ClusterHealth
     {
         (Reports, Placement) = (last, placement);
         var (before, now, rules) = (ByGroup(first), ByGroup(last), new RuleTable(placement.Rules));
-        var earlier = last.Where(one => one.Value == MemberReport.OfEarlierRelease).Select(one => one.Key).ToArray();
         foreach (var id in now.Select(one => one.Key).Union(placement.Regions.Keys.Select(RegionNumber.ToGroup)))
         {
-            _groups[id] = GroupHealth.Judge(PlanOf(id, rules), [.. before[id]], [.. now[id]], earlier);
+            _groups[id] = GroupHealth.Judge(PlanOf(id, rules), [.. before[id]], [.. now[id]]);
         }
 
         Groups = [.. _groups.OrderBy(one => one.Key).Select(one => one.Value).Where(one => one.Voters.Length > 0)];
@@ -65,8 +64,7 @@ internal sealed class ClusterHealth
         || Learners.Any(learner => FindMissingOn(learner).Any(group => group.Running.Contains(learner)));
 
     /// <summary>The members without a vote that have reported their replicas.</summary>
-    public IEnumerable<ulong> Learners => Members.Except(Voters)
-        .Where(member => Reports.TryGetValue(member, out var report) && report != MemberReport.OfEarlierRelease);
+    public IEnumerable<ulong> Learners => Members.Except(Voters).Where(Reports.ContainsKey);
 
     /// <summary>Returns the groups of which a learner lacks writes, including those that rules keep from it.</summary>
     public GroupHealth[] FindMissingOn(ulong learner) =>

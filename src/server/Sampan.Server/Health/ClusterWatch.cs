@@ -49,8 +49,7 @@ internal sealed class ClusterWatch
     /// <summary>Returns the problems of a survey, which become the current ones.</summary>
     public IReadOnlyList<Problem> UpdateProblems(ClusterHealth health)
     {
-        var reported = health.Reports.Where(one => one.Value != MemberReport.OfEarlierRelease).Select(one => one.Key);
-        _unreported = [.. health.Members.Except(reported).Select(NameOf)];
+        _unreported = [.. health.Members.Except(health.Reports.Keys).Select(NameOf)];
         return Problems.Update(new ClusterProblems(health, NameOf) { Self = _host.Self.Value }
             .Find(Survey.Members, store => _host.Transport?.IsConnected(store) == true));
     }

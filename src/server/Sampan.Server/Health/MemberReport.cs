@@ -8,9 +8,6 @@ namespace Sampan.Server.Health;
 /// <summary>The answer of a member to <see cref="Question.Report"/>. A later release may append fields.</summary>
 internal sealed class MemberReport
 {
-    /// <summary>Stands for a member whose release sends no report.</summary>
-    public static readonly MemberReport OfEarlierRelease = new() { Version = "an earlier release", Replicas = [] };
-
     /// <summary>The version of Sampan.</summary>
     public string Version { get; init; } = ProductVersion.Text;
 
@@ -36,7 +33,7 @@ internal sealed class MemberReport
     public static MemberReport? Decode(byte[] answer)
     {
         var reader = new ByteReader(answer);
-        var report = answer.Length == 0 ? OfEarlierRelease : new()
+        var report = new MemberReport
         {
             Version = reader.Text(),
             Disk = (DiskState)reader.Byte(),
@@ -45,10 +42,8 @@ internal sealed class MemberReport
                 Code: item.Text(), (Severity)item.Byte(), Subject: item.Text(), Text: item.Text(),
                     Advice: item.Text())),
             Replicas = ReadList(ref reader, ReadReplica),
-            Copies = reader.HasMore
-                ? ReadList<KeyCopy>(ref reader, (ref item) => new(new(item.UInt64()), item.UInt64(), item.Flag()))
-                : [],
-            Peers = reader.HasMore ? ReadStores(ref reader) : [],
+            Copies = ReadList<KeyCopy>(ref reader, (ref item) => new(new(item.UInt64()), item.UInt64(), item.Flag())),
+            Peers = ReadStores(ref reader),
         };
         return reader.IsDamaged ? null : report;
     }

@@ -14,9 +14,8 @@ namespace Sampan.Server.KeyValues;
 /// number decrypts to 64 random bits, and the group answers that there is no such session. One caller at a time.
 /// </summary>
 /// <remarks>
-/// An owner in the stored session would need a new command, which members of earlier releases cannot apply. IDs must
-/// keep their 64 bits for earlier clients, so the cipher is a Feistel network of four rounds, with HMAC as its
-/// function.
+/// A stored session has no owner, and its ID has 64 bits in the protocol. So the cipher is a Feistel network of four
+/// rounds, with HMAC as its function.
 /// </remarks>
 internal sealed class SessionCipher
 {

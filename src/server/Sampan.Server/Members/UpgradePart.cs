@@ -8,7 +8,6 @@ using Sampan.MultiRaft.Abstractions;
 using Sampan.Server.Alarms;
 using Sampan.Server.Health;
 using Sampan.Server.Parts;
-using Sampan.Server.Stores;
 
 namespace Sampan.Server.Members;
 
@@ -28,7 +27,10 @@ internal sealed class UpgradePart(MemberCore member, StoreAlarms keys) : ServerP
     public override IEnumerable<StoreJob> DeclareJobs()
     {
         yield return StoreJob.Every(TimeSpan.FromSeconds(2), "find a hold", NoteHoldAsync) with { IsOptional = true };
-        yield return StoreJob.Every(TimeSpan.FromMilliseconds(500), "hold back new formats", HoldAsync);
+        if (member.Host.Features.Added.Count > 0)
+        {
+            yield return StoreJob.Every(TimeSpan.FromMilliseconds(500), "hold back new formats", HoldAsync);
+        }
     }
 
     /// <inheritdoc/>
@@ -39,9 +41,34 @@ internal sealed class UpgradePart(MemberCore member, StoreAlarms keys) : ServerP
             "When all members are upgraded and you need no rollback, run `sampan upgrade finish`."),
     ];
 
-    private async Task NoteHoldAsync(CancellationToken stopping) =>
-        _isHeld = member.Host.StatusOf(EtcdGroup.Id)?.IsLeader == true
-            && await keys.ReadAsync(FeatureTable.HoldKey, stopping).ConfigureAwait(false) is not null;
+    private async Task NoteHoldAsync(CancellationToken stopping)
+    {
+        try
+        {
+            var hold = await keys.ReadAsync(FeatureTable.HoldKey, stopping).ConfigureAwait(false);
+            _isHeld = hold is not null && member.Host.StatusOf(EtcdGroup.Id)?.IsLeader == true;
+            if (hold is not null && FeatureTable.IsOutdated(hold))
+            {
+                await ReplaceOutdatedAsync(stopping).ConfigureAwait(false);
+            }
+        }
+        catch (RaftException)
+        {
+            // This member cannot read yet, or the cluster has no leader, so the next call tries again.
+            _isHeld = false;
+        }
+    }
+
+    // Members of the previous version would hold back formats that this member uses. Each member checks this, because
+    // the leader may be one of them. Its own copy of the key may lack the end of the hold.
+    private async Task ReplaceOutdatedAsync(CancellationToken stopping)
+    {
+        if (await member.Host.Features.ReadHoldAsync(stopping).ConfigureAwait(false) is { } hold
+            && FeatureTable.IsOutdated(hold))
+        {
+            await keys.TryWriteAsync(FeatureTable.HoldKey, FeatureTable.SettledHold, stopping).ConfigureAwait(false);
+        }
+    }
 
     // A rolling upgrade begins its own hold, as `sampan upgrade hold` would.
     private async Task HoldAsync(CancellationToken stopping)
@@ -66,8 +93,10 @@ internal sealed class UpgradePart(MemberCore member, StoreAlarms keys) : ServerP
     {
         try
         {
-            var features = await Task.WhenAll(Feature.All.Select(one => DescribeAsync(one, http.RequestAborted)))
+            var added = await Task.WhenAll(
+                member.Host.Features.Added.Select(one => DescribeAsync(one, http.RequestAborted)))
                 .ConfigureAwait(false);
+            JsonNode?[] features = [.. Feature.SettledNames.Select(name => Describe(name, obstacle: null)), .. added];
             http.Response.ContentType = "application/json";
             await http.Response.WriteAsync(new JsonArray(features).ToJsonString(), http.RequestAborted)
                 .ConfigureAwait(false);
@@ -78,11 +107,14 @@ internal sealed class UpgradePart(MemberCore member, StoreAlarms keys) : ServerP
         }
     }
 
-    private async Task<JsonNode?> DescribeAsync(Feature feature, CancellationToken cancellation)
+    private async Task<JsonObject> DescribeAsync(Feature feature, CancellationToken cancellation)
     {
         var members = new LocalChannel(EtcdGroup.Id, member.Host).Group.Status.Configuration;
         var obstacle = await member.Host.Features.FindObstacleAsync(feature, members, member.Text.NameOf, cancellation)
             .ConfigureAwait(false);
-        return new JsonObject { ["name"] = feature.Name, ["obstacle"] = obstacle?.Message };
+        return Describe(feature.Name, obstacle?.Message);
     }
+
+    private static JsonObject Describe(string name, string? obstacle) =>
+        new() { ["name"] = name, ["obstacle"] = obstacle };
 }

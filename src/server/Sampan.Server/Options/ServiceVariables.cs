@@ -13,7 +13,7 @@ internal static class ServiceVariables
     {
         var words = name.Split('_');
 
-        // For a service named sampan or etcd, every value is ignored, as in earlier releases.
+        // For a service named sampan or etcd, every value is ignored.
         return words is [_, "PORT", ..] or [_, "SERVICE", _, ..]
             || Enumerable.Range(1, words.Length - 1).Any(start => IsEndOfName(words[start..], value));
     }

@@ -302,8 +302,8 @@ internal sealed class Settings
     public IReadOnlyList<string> Ignored { get; private set; } = [];
 
     /// <summary>
-    /// The settings with the original values of variables, including blanks and quotes. Earlier releases used these
-    /// values. Null if no variable has blanks or quotes around its value.
+    /// The settings with the original values of variables, including blanks and quotes, with which old stores were
+    /// created. Null if no variable has blanks or quotes around its value.
     /// </summary>
     internal Settings? AsWritten => _given.Values.All(given => given.Written is null)
         ? null

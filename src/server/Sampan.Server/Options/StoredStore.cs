@@ -1,4 +1,5 @@
 using Sampan.Io;
+using Sampan.Server.Earlier;
 using Sampan.Server.Logging;
 using Sampan.Server.Members;
 using Sampan.Storage.Identity;
@@ -14,11 +15,15 @@ internal static class StoredStore
     /// and <see cref="ServerFailedException"/> for an unusable directory. Writes nothing.
     /// </summary>
     public static ServerOptions ReadOptions(Settings settings, IFileSystem files) =>
-        FindAsWritten(settings, files) ?? Read(settings, files);
+        QuotedVariables.Find(settings, files) ?? Read(settings, files);
 
-    /// <summary>Like <see cref="ReadOptions"/>, for options that have been read from the settings.</summary>
-    public static ServerOptions Fit(ServerOptions options, Settings settings, IFileSystem files) =>
-        FindAsWritten(settings, files) ?? options;
+    /// <summary>Like <see cref="ReadOptions"/>, but does not try the original values of variables.</summary>
+    internal static ServerOptions Read(Settings settings, IFileSystem files)
+    {
+        var path = ServerOptions.DataPathOf(settings, ServerOptions.NameOf(settings));
+        var options = ServerOptions.From(settings, hasMembers: KnownMembers.Read(files, path).Length > 0);
+        return InitialMember.Fit(options, settings["initial-cluster-token"], files);
+    }
 
     /// <summary>
     /// Returns null if the directory contains no store. Throws <see cref="ServerFailedException"/> if the directory
@@ -53,44 +58,5 @@ internal static class StoredStore
     {
         var text = new OperatorText([]);
         return new(FailureTexts.OfStart(cause, text.AfterDamage, text.Of) ?? cause.Message, cause);
-    }
-
-    // An earlier release may have created the store with the blanks or quotes of a variable in its path or token.
-    private static ServerOptions? FindAsWritten(Settings settings, IFileSystem files)
-    {
-        if (settings.AsWritten is not { } written || TryRead(written, files) is not { } former)
-        {
-            return null;
-        }
-
-        if (!HasStore(former, files))
-        {
-            return null;
-        }
-
-        return TryRead(settings, files) is { } present && HasStore(present, files) ? present : former;
-    }
-
-    private static bool HasStore(ServerOptions options, IFileSystem files) =>
-        ReadIdentity(options.DataPath, files) is { } stored
-        && (stored.ClusterId == options.ClusterId || KnownMembers.Read(files, options.DataPath).Length > 0);
-
-    private static ServerOptions Read(Settings settings, IFileSystem files)
-    {
-        var path = ServerOptions.DataPathOf(settings, ServerOptions.NameOf(settings));
-        var options = ServerOptions.From(settings, hasMembers: KnownMembers.Read(files, path).Length > 0);
-        return InitialMember.Fit(options, settings["initial-cluster-token"], files);
-    }
-
-    private static ServerOptions? TryRead(Settings settings, IFileSystem files)
-    {
-        try
-        {
-            return Read(settings, files);
-        }
-        catch (SettingException)
-        {
-            return null;
-        }
     }
 }

@@ -205,7 +205,7 @@ internal sealed class QueuePart : ServerPart, IDisposable
         from listener in queue.Options.Listeners
         from other in queue.Catalog.View.Members
         where other.Through(listener.Name) is null
-        let name = queue.Catalog.NameOf(other.Store)
+        let name = queue.Regions.Replicas.State.NameOf(other.Store)
         select new Problem(
             "listener_missing",
             Severity.Warning,

@@ -31,7 +31,7 @@ internal sealed class StopChecker(SimulationWorld world)
         }
 
         var reports = Survey(group).ToArray();
-        var health = GroupHealth.Judge(_plan, reports, reports, ofEarlierRelease: []);
+        var health = GroupHealth.Judge(_plan, reports, reports);
         var members = status.Configuration;
         foreach (var stopped in members.Members)
         {

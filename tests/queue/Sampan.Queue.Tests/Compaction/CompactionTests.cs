@@ -6,6 +6,7 @@ using Sampan.Queue.Machine.Records;
 using Sampan.Queue.Machine.Repairs;
 using Sampan.Queue.Machine.Tests.Fixture;
 using Sampan.Queue.Records;
+using Sampan.TestSupport;
 
 namespace Sampan.Queue.Tests.Compaction;
 
@@ -130,7 +131,7 @@ public sealed class CompactionTests : IDisposable
         Replica.Append(retried);
         var (cursor, bytes) = (default(ReadCursor), new ArrayBufferWriter<byte>());
         Replica.Machine.ReadBatches(Id, 0, 1, atLeastOne: true, ref cursor, bytes);
-        _leader.TryApply(hasGap ? QueueCommands.SkipToClock(0) : QueueCommands.Jump(0));
+        _leader.TryApply(hasGap ? StoredGaps.Read("skip-to-clock") : QueueCommands.Jump(0));
         _leader.Send("b=4");
         Assert.Equal($"0:a=1 2:c=3 3:=x {_leader.Status.EndOffset - 1}:b=4", _leader.Compact());
         Assert.Equal(4, _leader.Status.CountFrom(0));
@@ -144,7 +145,7 @@ public sealed class CompactionTests : IDisposable
     public void Last_message_before_a_stored_gap_stays()
     {
         _leader.Send("a=1 b=2", "a");
-        _leader.TryApply(QueueCommands.SkipToClock(0));
+        _leader.TryApply(StoredGaps.Read("skip-to-clock"));
         _leader.Run();
         Assert.Equal(("1:b=2 2:a", 3), (_leader.Compact(afterMs: 5000), _leader.Status.EndOffset));
     }

@@ -12,7 +12,7 @@ namespace Sampan.Server.Tests.Health;
 /// Purpose: the answers about a cluster follow from its reports. A cluster is a string with one letter for each of the
 /// members 1, 2 and so on: up to date (u), behind in the region (b), without its replica (n), down (d), removed (r),
 /// leaving (l), with a hung disk (h), with a corrupt file (c), with damaged keys in the region (k) or elsewhere
-/// (o), or of an earlier release (e).
+/// (o), or of another version (e).
 /// </summary>
 public sealed class ClusterHealthTests
 {
@@ -175,10 +175,7 @@ public sealed class ClusterHealthTests
                 .Replace(" ", string.Empty, StringComparison.Ordinal));
         Assert.Equal(bytes, report.Encode());
         Assert.Equal(bytes, MemberReport.Decode([.. bytes, 42])?.Encode());
-
-        // The last two lists are optional.
-        var readable = Enumerable.Range(1, bytes.Length - 1).Where(end => MemberReport.Decode(bytes[..end]) != null);
-        Assert.Equal([bytes.Length - 27, bytes.Length - 9], readable);
+        Assert.All(Enumerable.Range(0, bytes.Length), end => Assert.Null(MemberReport.Decode(bytes[..end])));
     }
 
     [Theory]
@@ -218,7 +215,7 @@ public sealed class ClusterHealthTests
         var reports = new Dictionary<ulong, MemberReport>
         {
             [1] = new() { Replicas = report.Replicas, Peers = [3] },
-            [3] = MemberReport.Decode(report.Encode()) ?? MemberReport.OfEarlierRelease,
+            [3] = Assert.IsType<MemberReport>(MemberReport.Decode(report.Encode())),
         };
         var health = new ClusterHealth(reports, reports, new PlacementState()) { Members = [1, 2, 3] };
 
@@ -264,8 +261,9 @@ public sealed class ClusterHealthTests
         var etcd = Replica(EtcdGroup.Id, string.Concat(members[..^learners].Select(one => one.Id)), applied: 10);
         var reports = members.Where(one => one.state != 'd').ToDictionary(
             one => one.Id,
-            one => one.state == 'e' ? MemberReport.OfEarlierRelease : new MemberReport
+            one => new MemberReport
             {
+                Version = one.state == 'e' ? "0.4.0" : "0.5.0",
                 Disk = one.state == 'h' ? DiskState.Stopped : DiskState.Healthy,
                 Problems = one.state is 'c' or 'k' or 'o'
                     ? [new(one.state == 'c' ? "file_damaged" : "keys_damaged", Severity.Warning, "m", "text", "advice")]

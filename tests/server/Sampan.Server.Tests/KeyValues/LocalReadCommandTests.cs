@@ -1,9 +1,9 @@
-using Sampan.Cli.Tests;
 using Sampan.GroupAccess;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Placement;
 using Sampan.TestClusters;
 using static Sampan.Server.Tests.Queue.QueueMembers;
+using CommandRun = Sampan.Cli.Tests.CommandRun;
 
 namespace Sampan.Server.Tests.KeyValues;
 

@@ -1,6 +1,5 @@
-using System.Text;
 using Sampan.Cli.Tests;
-using Sampan.Health;
+using Sampan.Server.Options;
 using Sampan.TestClusters;
 using Sampan.TestSupport;
 
@@ -21,6 +20,12 @@ public sealed class DefaultsTests : IDisposable
     }
 
     [Fact]
+    public void The_setting_defaults_is_unknown() => Assert.StartsWith(
+        "--defaults: there is no such setting",
+        Assert.Throws<SettingException>(() => TestStore.From(("defaults", "0.4"))).Message,
+        StringComparison.Ordinal);
+
+    [Fact]
     [Trait("Level", "Slow")]
     public async Task Each_restore_of_a_cluster_needs_its_own_token()
     {
@@ -36,20 +41,5 @@ public sealed class DefaultsTests : IDisposable
 
         Assert.Contains("--initial-cluster-token is missing", (await CommandRun.OfAsync(restore)).Error);
         Assert.Empty((await CommandRun.OfAsync([.. restore, "--initial-cluster-token=today"])).Error);
-    }
-
-    [Fact]
-    [Trait("Level", "Slow")]
-    public async Task A_member_that_meets_an_earlier_release_holds_the_new_formats_back()
-    {
-        var options = TestStore.OptionsOf(2, _folder);
-        await using var old = new TestStore(options[0]);
-        await using var upgraded = new TestStore(options[1]);
-        var known = string.Join(',', Feature.All.SkipLast(2).Select(feature => feature.Name));
-        old.Server.Host.Questions.Answer(Question.Features, _ => Encoding.UTF8.GetBytes(known));
-
-        await Task.WhenAll(old.StartAsync(), upgraded.StartAsync());
-
-        Assert.Equal(known, await Poll.UntilAsync(() => old.GetAsync(FeatureTable.HoldKey), hold => hold is not null));
     }
 }

@@ -1,4 +1,3 @@
-using Sampan.Health;
 using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Queue.Catalog.Commands;
@@ -112,12 +111,11 @@ public sealed class AbandonedClientTests : IDisposable
     }
 
     [Fact]
-    public async Task Producers_are_forgotten_only_if_all_members_know_the_command_and_it_is_not_held_back()
+    public async Task All_replicas_forget_an_idle_producer()
     {
         await using var cluster = await TestCluster.StartAsync(
             [.. QueueMembers.OptionsOf(3, _folder).Select(options => options with { KafkaProducersMax = 1 })]);
         var (first, running) = (cluster.Stores[0].Server.Queue, cluster.Stores);
-        running[2].Server.Host.Questions.Answer(Question.Features, _ => []);
         await Task.WhenAll(cluster.Stores.Select(member => member.Server.Queue.EnsureAsync(None)));
         var topic = (await first.CreateTopicAsync("t", 1, [], isDryRun: false, None)).Topic;
         Assert.NotNull(topic);
@@ -133,16 +131,7 @@ public sealed class AbandonedClientTests : IDisposable
         await proposal.ConfigureAwait(
             ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
 
-        await UntilAsync(() => IsLogged("runs an earlier release"));
-        await running[0].PutAsync(FeatureTable.HoldKey, "key-expiry");
-        running[2].Server.Host.Questions.Answer(Question.Features, _ => FeatureTable.Answer());
-        await UntilAsync(() => IsLogged("new formats are held back"));
-        Assert.True(HaveProducers(1));
-        await running[0].PutAsync(FeatureTable.HoldKey, "key-expiry, producer-expiry");
         await UntilAsync(() => HaveProducers(0));
-
-        bool IsLogged(string text) =>
-            running.SelectMany(member => member.Lines.All).Any(line => line.Contains(text, StringComparison.Ordinal));
 
         Task CheckAsync() => Task.WhenAll(jobs.Select(job => job.CheckAsync(later, None)));
 

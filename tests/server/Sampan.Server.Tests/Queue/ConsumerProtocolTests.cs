@@ -1,6 +1,5 @@
 using System.Text;
 using Confluent.Kafka;
-using Sampan.Health;
 using Sampan.Protocol.Etcd;
 using Sampan.Queue.Catalog.Consumers;
 using Sampan.Queue.Consumers;
@@ -111,7 +110,7 @@ public sealed class ConsumerProtocolTests : IDisposable
 
     [Fact]
     [Trait("Level", "Slow")]
-    public async Task A_join_needs_the_format_and_rights_and_shows_only_permitted_topics()
+    public async Task A_join_needs_rights_and_shows_only_permitted_topics()
     {
         await using var member = await StartAsync();
         var queue = member.Server.Queue;
@@ -119,17 +118,11 @@ public sealed class ConsumerProtocolTests : IDisposable
         var (all, limited) = (KafkaRights.All, new KafkaRights((key, _) => key is "/sampan/consumers/g"));
         const string ByName = "68 1 'g 'a i0 null null i9000 #1 'orders null null #0 .";
         const string ByPattern = "68 1 'g 'b i0 null null i9000 #0 '.* null #0 .";
-        await HoldAsync(allowed: "key-expiry");
-        await ExpectAsync(all, ByName, KafkaError.UnsupportedVersion, "sampan upgrade finish");
-        Assert.Equal(1, queue.Catalog.View.Format);
-
-        await HoldAsync(allowed: "consumer-protocol");
         await ExpectAsync(KafkaRights.None, ByName, KafkaError.GroupAuthorizationFailed);
         await ExpectAsync(limited, ByName, KafkaError.TopicAuthorizationFailed, Orders);
         await ExpectAsync(limited, ByPattern, KafkaError.None);
         await ExpectAsync(all, "69 1 #1 'g b0 .", KafkaError.None);
 
-        await HoldAsync(allowed: "key-expiry");
         await ExpectAsync(all, ByPattern, KafkaError.None);
         await ExpectAsync(all, "69 1 #1 'g b0 .", KafkaError.None, Orders);
         await ExpectAsync(all, "15 5 #1 'g b0 .", KafkaError.None, Orders);
@@ -143,12 +136,6 @@ public sealed class ConsumerProtocolTests : IDisposable
         await ExpectAsync(all, "3 12 #1 l1 l1 null . b0 b0 .", KafkaError.UnknownTopicId);
 
         string Part(int shift) => $"i{int.CreateTruncating(id >> shift)}";
-
-        Task HoldAsync(string allowed) => member.CallAsync<PutRequest, PutResponse>(new PutRequest
-        {
-            Key = Google.Protobuf.ByteString.CopyFromUtf8(FeatureTable.HoldKey),
-            Value = Google.Protobuf.ByteString.CopyFromUtf8(allowed),
-        });
 
         // Without a text, the response must not name the topic.
         async Task ExpectAsync(KafkaRights rights, string request, KafkaError error, string? text = null)

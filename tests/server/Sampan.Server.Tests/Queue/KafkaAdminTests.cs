@@ -148,5 +148,5 @@ public sealed class KafkaAdminTests : IDisposable
 
     // One member accepts five replicas, and logs a warning.
     private static TopicSpecification Topic(string setting, string value) =>
-        new() { Name = Orders, NumPartitions = 1, ReplicationFactor = 5, Configs = new() { [setting] = value } };
+        new() { Name = Orders, NumPartitions = 1, ReplicationFactor = 1, Configs = new() { [setting] = value } };
 }

@@ -5,6 +5,7 @@ using Sampan.Queue.Kafka.Requests;
 using Sampan.Queue.Machine;
 using Sampan.TestClusters;
 using Sampan.Testing;
+using Sampan.TestSupport;
 
 namespace Sampan.Server.Tests.Queue;
 
@@ -48,7 +49,7 @@ public sealed class LargeMessageTests : IDisposable
 
         // No response has only a gap.
         var region = member.Server.Queue.Catalog.View.Topics[0].Regions[0];
-        await member.Server.Queue.ProposeAsync(new(region), QueueCommands.Skip(-1, 0), default);
+        await member.Server.Queue.ProposeAsync(new(region), StoredGaps.Read("skip"), default);
         await socket.ProduceAsync("t", KafkaFrames.Batch(500));
         Assert.InRange(await FetchAsync(offset: 4), 500, 999);
 

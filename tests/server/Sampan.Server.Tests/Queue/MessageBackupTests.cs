@@ -25,9 +25,9 @@ public sealed class MessageBackupTests : IDisposable
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
     [Theory]
-    [InlineData(false)]
+    [InlineData(false, "--messages=false")]
     [InlineData(true, "--messages")]
-    [InlineData(true, "--defaults=0.3")]
+    [InlineData(true)]
     public async Task Saved_messages_keep_their_offsets_and_no_offset_is_used_again(bool hasAll, params string[] flags)
     {
         await using (var first = await StartAsync())
@@ -46,7 +46,7 @@ public sealed class MessageBackupTests : IDisposable
         await using var restored = await RestoreAsync(FilePath);
         using var next = QueueMembers.Producer(QueueMembers.AddressOf(restored));
         var offset = await SendAsync(next, "orders", "new");
-        Assert.InRange(offset, 1L << 50, long.MaxValue);
+        Assert.Equal(1, offset);
         Assert.Equal(hasAll ? $"0:a {offset}:new" : $"{offset}:new", Read(restored, "orders", hasAll ? 2 : 1));
         Assert.Equal("0:b", Read(restored, Dead, 1));
         Assert.Equal(hasAll ? 1 : null, (await FindGroupAsync(restored)).Offset);
@@ -59,7 +59,7 @@ public sealed class MessageBackupTests : IDisposable
     {
         await using var member = await RestoreAsync(
             Path.Combine(RepositoryRoot.Path, "tests", "compatibility", "backup-2", "cluster.backup"));
-        Assert.Matches(@"^0:sent 1:delivered \d{16}:due \d{16}:waiting$", Read(member, "orders", 4));
+        Assert.Equal("0:sent 1:delivered 2:due 3:waiting", Read(member, "orders", 4));
         Assert.Equal("1:new", Read(member, "prices", 1));
         var (queue, group) = (member.Server.Queue, await FindGroupAsync(member));
         Assert.Equal(1, group.Offset);
@@ -108,9 +108,10 @@ public sealed class MessageBackupTests : IDisposable
         using var producer = QueueMembers.Producer(QueueMembers.AddressOf(member));
         await SendAsync(producer, Dead, "a");
         QueueMembers.DamageOnlyFile(member);
-        Assert.Contains($"messages of {Dead} cannot be saved", (await SaveAsync(member, "--messages")).Error);
+        Assert.Contains($"messages of {Dead} cannot be saved", (await SaveAsync(member)).Error);
         Assert.False(File.Exists(FilePath));
-        Assert.Contains($"lacks messages of {Dead}: no member", (await SaveAsync(member, "--alarm-after=9h")).Error);
+        var partial = await SaveAsync(member, "--messages=false", "--alarm-after=9h");
+        Assert.Contains($"lacks messages of {Dead}: no member", partial.Error);
         Assert.Contains(Dead, await member.GetAsync("/sampan/alarms/cluster.backup/failed"));
         Assert.Contains($"lacks messages of {Dead}", (await CommandRun.OfAsync("backup", "status", FilePath)).Output);
     }

@@ -1,8 +1,7 @@
 using System.Text;
 using System.Text.RegularExpressions;
 using Confluent.Kafka;
-using Confluent.Kafka.Admin;
-using Sampan.Cli.Tests;
+using Sampan.Health;
 using Sampan.Io;
 using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
@@ -13,12 +12,13 @@ using Sampan.Server.Options;
 using Sampan.TestClusters;
 using Sampan.TestSupport;
 using static Sampan.Server.Tests.Queue.QueueMembers;
+using CommandRun = Sampan.Cli.Tests.CommandRun;
 
 namespace Sampan.Server.Tests.Queue;
 
 /// <summary>
 /// Purpose: the queue follows the members of a cluster. After a rescue, a recovery or a restore, it works again, and
-/// gives no offset and no ID a second meaning.
+/// with <c>kafka-skip-offsets</c> set to <c>clock</c>, it gives no offset and no ID a second meaning.
 /// </summary>
 [Trait("Level", "Slow")]
 public sealed partial class QueueLossTests : IAsyncLifetime
@@ -166,7 +166,7 @@ public sealed partial class QueueLossTests : IAsyncLifetime
         await StopAsync(0);
 
         // After a restore, the log cannot replace the snapshot.
-        await RestoreAsync(backup, OptionsOf(2, Path.Combine(_folder, "new")));
+        await RestoreAsync(backup, WithClock(OptionsOf(2, Path.Combine(_folder, "new"))));
         var path = _options[0].DataPath;
         await StartAsync(0, 1);
         Assert.Single(ReadToEnd(_orders, Offset.Beginning));
@@ -240,8 +240,8 @@ public sealed partial class QueueLossTests : IAsyncLifetime
         await SendAsync(producer, _orders, "lost");
         await client.KeyValues().PutAsync("z", "saved");
         await RunAsync("region pause");
-        await HoldAsync();
-        await RunAsync($"backup save {backup}");
+        await _running[0].PutAsync(FeatureTable.HoldKey, "key-expiry");
+        await RunAsync($"backup save {backup} --messages=false");
 
         // The client learns of a region that the backup lacks.
         await UntilAsync(() => State.Regions.GetValueOrDefault(RegionNumber.First)?.Report is not null);
@@ -260,7 +260,7 @@ public sealed partial class QueueLossTests : IAsyncLifetime
             Assert.Empty(ReadToEnd(_orders, offset + 1));
             await SendAsync(producer, _orders, name);
             offset = Assert.Single(ReadToEnd(_orders, offset + 1)).Offset;
-            Assert.Contains("clock-offsets: allowed", await RunAsync("upgrade status"));
+            Assert.StartsWith("New formats are not held back.", await RunAsync("upgrade status"));
 
             // A rescue raises the revisions to the versions, and the next restore continues at the time.
             await UntilAsync(() => State.Regions.GetValueOrDefault(RegionNumber.First)?.Report is not null);
@@ -296,34 +296,6 @@ public sealed partial class QueueLossTests : IAsyncLifetime
         Assert.Equal(stored, ReadToEnd(due, position));
     }
 
-    [Fact]
-    public async Task A_topic_in_use_is_not_deleted_while_its_successor_could_get_no_gap()
-    {
-        await StartClusterAsync(1);
-        await RunAsync("topics create orders --partitions 1");
-        await RunAsync("topics create unused --partitions 1");
-        using var producer = Producer();
-        using var consumer = Consumer();
-        using var admin = new DependentAdminClientBuilder(producer.Handle).Build();
-        using var limit = new CancellationTokenSource(_limit, new BootTimeProvider());
-        await SendAsync(producer, _orders, "old");
-        Commit(new TopicPartitionOffset(_orders, 0));
-        consumer.Subscribe(_orders.Topic);
-        consumer.Consume(limit.Token);
-        await HoldAsync();
-
-        var run = await CommandRun.OfAsync("topics", "delete", "orders", "--endpoints", _options[0].ClientUrls[0]);
-        var refusal = await Assert.ThrowsAsync<DeleteTopicsException>(() => admin.DeleteTopicsAsync(["orders"]));
-
-        Assert.Contains("sampan upgrade finish", run.Error);
-        Assert.Equal(ErrorCode.PolicyViolation, refusal.Results[0].Error.Code);
-        await RunAsync("topics delete unused");
-        await RunAsync("upgrade finish");
-        await RunAsync("topics delete orders");
-    }
-
-    private Task<long> HoldAsync() => _running[0].PutAsync(Sampan.Health.FeatureTable.HoldKey, "key-expiry");
-
     private static async Task SendAsync(IProducer<Null, string> producer, TopicPartition to, params string[] values)
     {
         foreach (var value in values)
@@ -342,9 +314,12 @@ public sealed partial class QueueLossTests : IAsyncLifetime
     [GeneratedRegex(@"[\s│╭╮╰╯├┤┬┴┼─]+", RegexOptions.None, matchTimeoutMilliseconds: 10_000)]
     private static partial Regex Separators();
 
+    private static ServerOptions[] WithClock(ServerOptions[] members) =>
+        Array.ConvertAll(members, member => member with { KafkaSkippedOffsets = null });
+
     private Task<TestStore[]> StartClusterAsync(int members)
     {
-        _options = OptionsOf(members, _folder);
+        _options = WithClock(OptionsOf(members, _folder));
         return StartAsync([.. Enumerable.Range(0, members)]);
     }
 
@@ -358,10 +333,12 @@ public sealed partial class QueueLossTests : IAsyncLifetime
     {
         foreach (var member in members)
         {
-            await CommandRun.OfAsync(
+            var run = await CommandRun.OfAsync(
                 "backup", "restore", backup, "--name", member.Name, "--data-dir", member.DataPath,
                 "--initial-cluster", string.Join(',', members.Select(one => one.Self)),
-                "--initial-advertise-peer-urls", ClusterMember.Text(member.Self.PeerUrl));
+                "--initial-advertise-peer-urls", ClusterMember.Text(member.Self.PeerUrl),
+                "--initial-cluster-token=sampan-cluster", "--kafka-skip-offsets=clock");
+            Assert.True(run.Code == 0, run.Error);
         }
 
         _options = Array.ConvertAll(members, one => InitialMember.Fit(one, "sampan-cluster", new OsFileSystem()));

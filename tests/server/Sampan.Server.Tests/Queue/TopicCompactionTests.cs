@@ -1,7 +1,5 @@
 using Confluent.Kafka;
-using Sampan.Health;
 using Sampan.Queue.Catalog.Commands;
-using Sampan.Server.Tests.Health;
 using Sampan.TestClusters;
 
 namespace Sampan.Server.Tests.Queue;
@@ -15,20 +13,15 @@ public sealed class TopicCompactionTests : IDisposable
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
     [Fact]
-    public async Task A_hold_is_reported_and_then_clients_read_the_latest_values_with_each_compression()
+    public async Task Clients_read_the_latest_values_with_each_compression()
     {
         await using var member = await new TestStore(QueueMembers.OptionsOf(1, _folder)[0]).StartAsync();
         var (queue, address) = (member.Server.Queue, QueueMembers.AddressOf(member));
-        await member.PutAsync(FeatureTable.HoldKey, Feature.KeyExpiry.Name);
         await Task.WhenAll(Enum.GetValues<CompressionType>().Select(compression => SendAsync(address, compression)));
         var topic = Assert.Single(queue.Catalog.View.Topics);
         var all = Read(address, Offset.Beginning);
         await SetAsync("cleanup.policy", "compact");
         await SetAsync("segment.ms", "1");
-        await HealthCalls.UntilAsync(member, "/problems", "cannot compact partition 0 of prices: the format");
-        Assert.Equal(all.Count, QueueMembers.StatusOf(member, topic, 0)?.CountFrom(0));
-        await member.PutAsync(FeatureTable.HoldKey, Feature.TopicCompaction.Name);
-        await SetAsync("segment.ms", "2");
         var latest = all.GroupBy(one => one.Key, (_, same) => same.Last(), StringComparer.Ordinal).Order().ToList();
         await QueueMembers.UntilAsync(() => QueueMembers.StatusOf(member, topic, 0)?.CountFrom(0) == latest.Count);
         Assert.Equal(latest, Read(address, Offset.Beginning));

@@ -1,4 +1,3 @@
-using Sampan.Health;
 using Sampan.Queue.Catalog.Commands;
 using Sampan.Queue.Kafka;
 using Sampan.Queue.Machine.Records;
@@ -18,22 +17,19 @@ public sealed class TopicSettingTests : IDisposable
     [Fact]
     public async Task A_mirrored_topic_gets_its_settings_or_does_not_exist()
     {
-        const string Create = "19 0 #1 'big i1 h1 #0 #1 'max.message.bytes '10485760 i0";
+        const string Create = "19 0 #1 'big i1 h1 #0 #1 'max.message.bytes '";
         await using var member = await new TestStore(QueueMembers.OptionsOf(1, _folder)[0]).StartAsync();
         using var socket = new KafkaSocket(member);
         var catalog = member.Server.Queue.Catalog;
         await socket.CreateTopicAsync("t");
-        await member.PutAsync(FeatureTable.HoldKey, "key-expiry");
 
-        Assert.Equal(KafkaError.InvalidConfig, await CreateAsync(socket, Create));
+        Assert.Equal(KafkaError.InvalidConfig, await CreateAsync(socket, $"{Create}-1 i0"));
         await socket.CallAsync("3 1 #2 'big 'other");
         Assert.Equal(["other", "t"], catalog.View.Topics.Select(topic => topic.Name));
-        Assert.Matches("^local.retention.ms .* held back", await ChangeAsync(socket, "#1 'local.retention.ms b0 '1"));
         Assert.Null(await ChangeAsync(socket, "#3 'retention.ms b0 '5 'local.retention.ms b1 null 'later b1 null"));
         Assert.Equal(5, catalog.View.FindTopic("t")?.RetentionMs);
 
-        await member.PutAsync(FeatureTable.HoldKey, "topic-settings");
-        Assert.Equal(KafkaError.None, await CreateAsync(socket, Create));
+        Assert.Equal(KafkaError.None, await CreateAsync(socket, $"{Create}10485760 i0"));
         var acls = await socket.CallAsync("29 1 b1 null b1 null null b1 b1");
         Assert.Equal((0, KafkaError.SecurityDisabled), (acls.ReadInt32(), (KafkaError)acls.ReadInt16()));
     }
@@ -55,7 +51,7 @@ public sealed class TopicSettingTests : IDisposable
         Assert.Equal(isRequired ? 0 : 2, CountLines(member, "With kafka-require-replicas"));
         Assert.Matches("is 3, .* 1 of 1", await ChangeAsync(socket, "#1 'min.insync.replicas b0 '3"));
 
-        // An earlier release has stored the value. The application sends it again at each start.
+        // The cluster had more members when it stored the value. The application sends it again at each start.
         await member.Server.Queue.Catalog.ProposeAsync(
             new ChangeSettings("t", [new("min.insync.replicas", SettingOperation.Set, "3")]), term: null, default);
         Assert.Null(await ChangeAsync(socket, "#1 'min.insync.replicas b0 '3"));

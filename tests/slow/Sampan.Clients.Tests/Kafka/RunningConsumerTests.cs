@@ -19,7 +19,7 @@ public sealed class RunningConsumerTests
     [InlineData(false)]
     public async Task Leader_epochs_cut_librdkafka_after_each_restore(bool isSubscribed)
     {
-        using var member = new AgingMember { Flags = ["--defaults", "0.4"] };
+        using var member = new AgingMember();
         await BeginAsync(member);
         using var consumer = new ConsumerBuilder<Ignore, string>(new ConsumerConfig
         {

@@ -59,10 +59,7 @@ internal sealed class TopicChanges(QueueStore store, KafkaRights rights)
         }
         catch (RaftException failure)
         {
-            // A retry does not help while a member runs a release without the queue.
-            _failure = new TopicOutcome(
-                failure.Code == RaftErrorCode.UnknownCommand ? KafkaError.PolicyViolation : KafkaError.RequestTimedOut,
-                failure.Message);
+            _failure = new TopicOutcome(KafkaError.RequestTimedOut, failure.Message);
             return _failure.Value;
         }
     }

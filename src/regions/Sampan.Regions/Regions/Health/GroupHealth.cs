@@ -24,29 +24,23 @@ internal sealed class GroupHealth
     /// <summary>The voters that run, but lack entries.</summary>
     public IEnumerable<ulong> Behind => Voters.Intersect(Running).Except(UpToDate);
 
-    /// <summary>Compares two rounds of reports. The members of an earlier release send none.</summary>
+    /// <summary>Compares two rounds of reports.</summary>
     public static GroupHealth Judge(
-        GroupPlan plan,
-        (ulong Member, ReplicaReport Report)[] first,
-        (ulong Member, ReplicaReport Report)[] last,
-        ulong[] ofEarlierRelease)
+        GroupPlan plan, (ulong Member, ReplicaReport Report)[] first, (ulong Member, ReplicaReport Report)[] last)
     {
         var (before, newest) = (NewestOf(first), NewestOf(last));
         var voters = newest is { Voters.Length: > 0 } ? newest.Voters : plan.RecordedVoters;
         var goal = (before?.Generation == newest?.Generation ? before : newest)?.CommitIndex;
         var current = Array.FindAll(last, replica => replica.Report.Generation == newest?.Generation);
         var isStuck = before?.IsCommitting == true && newest?.CommitIndex == goal;
-
-        // Without trust in the members of an earlier release, no member could stop during an upgrade.
-        var trusted = voters.Intersect(ofEarlierRelease).ToArray();
         return new GroupHealth
         {
             Plan = plan,
             Voters = voters,
             OutgoingVoters = newest?.OutgoingVoters ?? [],
-            Running = [.. current.Select(one => one.Member), .. trusted],
-            UpToDate = [.. current.Where(one => one.Report.AppliedIndex >= goal).Select(one => one.Member), .. trusted],
-            Commits = !isStuck && (current.Any(one => one.Report.HasLeader) || 2 * trusted.Length > voters.Length),
+            Running = [.. current.Select(one => one.Member)],
+            UpToDate = [.. current.Where(one => one.Report.AppliedIndex >= goal).Select(one => one.Member)],
+            Commits = !isStuck && current.Any(one => one.Report.HasLeader),
         };
 
         static ReplicaReport? NewestOf((ulong Member, ReplicaReport Report)[] all) => all.Select(one => one.Report)

@@ -54,10 +54,7 @@ internal sealed record Probe
     [JsonIgnore]
     public string GrpcService => Uri.UnescapeDataString(string.Concat(Address.Segments[2..]));
 
-    /// <summary>
-    /// The address for the health of a gRPC server, as in <c>tcp://10.0.0.7:81/grpc/orders</c>. Earlier releases only
-    /// connect to it, and keep it.
-    /// </summary>
+    /// <summary>The address for the health of a gRPC server, as in <c>tcp://10.0.0.7:81/grpc/orders</c>.</summary>
     public static string GrpcAddress(string server, string service, bool hasTls) =>
         $"{Tcp}://{server}/{(hasTls ? Tls : Plain)}{Uri.EscapeDataString(service)}";
 }
