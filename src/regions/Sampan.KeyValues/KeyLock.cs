@@ -1,6 +1,5 @@
 using System.Diagnostics.Contracts;
 using System.Globalization;
-using Sampan.Base;
 using Sampan.MultiRaft.Abstractions;
 
 namespace Sampan;

@@ -1,4 +1,3 @@
-using Sampan.Base;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Ranges;
 using Sampan.Regions.Machine.Writes;

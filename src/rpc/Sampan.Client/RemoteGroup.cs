@@ -34,7 +34,9 @@ public sealed class RemoteGroup
     public Task<GroupStatus> ReadStatusAsync(CancellationToken cancellation = default) =>
         _channel.ReadStatusAsync(asksMembers: false, cancellation);
 
-    /// <summary>Returns the status with <see cref="GroupStatus.Members"/>, for which the store asks all members.</summary>
+    /// <summary>
+    /// Returns the status with <see cref="GroupStatus.Members"/>, for which the store asks all members.
+    /// </summary>
     public Task<GroupStatus> InspectAsync(CancellationToken cancellation = default) =>
         _channel.ReadStatusAsync(asksMembers: true, cancellation);
 

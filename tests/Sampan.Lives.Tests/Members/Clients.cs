@@ -7,7 +7,6 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Hosting.Internal;
 using Microsoft.Extensions.Logging;
-using Sampan.Base;
 using Sampan.Grpc;
 using Sampan.Placement;
 using Sampan.Queue.Kafka;

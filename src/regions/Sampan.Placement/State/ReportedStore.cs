@@ -30,10 +30,7 @@ internal sealed record ReportedStore
     /// <summary>The release of its program, such as <c>0.1.0</c>.</summary>
     public string Release { get; init; } = string.Empty;
 
-    /// <summary>
-    /// Why it cannot have regions of keys, and what to do; null if it can. Earlier releases drop this property, so no
-    /// command may depend on it.
-    /// </summary>
+    /// <summary>Why it cannot have regions of keys, and what to do; null if it can.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Problem { get; init; }
 

@@ -70,8 +70,8 @@ internal sealed class RegionState
     public bool SharesKeys { get; set; }
 
     /// <summary>
-    /// Whether each write has one intent for a numeric key, whatever its operations. A command begins this, because a new
-    /// region must be equal on stores of version 0.4. Invariant: the region then <see cref="SharesKeys"/>.
+    /// Whether each write has one intent for a numeric key, whatever its operations. A command begins this, because a
+    /// new region must be equal on stores of version 0.4. Invariant: the region then <see cref="SharesKeys"/>.
     /// </summary>
     public bool SharesNumbers { get; set; }
 

@@ -37,7 +37,7 @@ internal sealed class TestRegions(IRegionStorage? storage = null) : IRegionDirec
     /// <summary>Runs once, after the next answer to a query was read and before the caller gets it.</summary>
     public Action? AfterRead { get; set; }
 
-    /// <summary>Whether batches leave only with <see cref="RunPosted"/>. Otherwise each request leaves at once.</summary>
+    /// <summary>Whether batches leave only with <see cref="RunPosted"/>. Otherwise they leave at once.</summary>
     public bool JoinsRequests { get; set; }
 
     /// <summary>The time of the next commands.</summary>
