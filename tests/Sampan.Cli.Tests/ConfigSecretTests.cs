@@ -67,7 +67,8 @@ public sealed class ConfigSecretTests(SharedClusters clusters) : IAsyncLifetime
 
         await RunAsync("readers add orders ~/orders.pub --private-key ~/recovery.key", "orders, recovery.\nRelease 3");
         Assert.Equal("Readers of orders: orders, recovery.\n", await RunAsync("readers add orders ~/orders.pub"));
-        await RefusedAsync("import orders ~/all.json", "Pin is not encrypted for the reader orders;");
+        await RefusedAsync("import orders ~/all.json", "changes that were made after the export: Pin.");
+        await RefusedAsync("import orders ~/all.json --force", "Pin is not encrypted for the reader orders;");
         await RefusedAsync("rollback orders", "The reader orders cannot decrypt the secrets of release 2;");
         await RunAsync("rollback orders --private-key ~/recovery.key", "Release 4");
         Assert.Matches("│ 4 +│ main release +│ 1 .*rollback to release 2", await RunAsync("history orders"));

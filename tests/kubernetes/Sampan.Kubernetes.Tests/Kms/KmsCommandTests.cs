@@ -159,7 +159,9 @@ public sealed class KmsCommandTests(SharedClusters clusters) : IClassFixture<Sha
         Assert.True(code == 1 && added.Contains("private key: 0000", StringComparison.Ordinal), added);
         await using var plugin = await site.ServeAsync("node2");
         Assert.Equal("seed", await plugin.DecryptAsync(await plugin.EncryptAsync("seed")));
-        var said = rotated + added + await site.SucceedAsync("readers") + await site.SucceedAsync("status")
+        await site.Cluster.PutAsync($"{site.Root}/namespaces/default", "k8s");
+        var said = rotated + added + await site.SucceedAsync("readers")
+            + await site.SucceedAsync($"status --prefix {site.Root}/secrets/")
             + string.Concat(plugin.Lines.All);
         WrongRecords.AssertPlain(said);
         Assert.DoesNotContain(WrongRecords.EndOfLongText, said);
