@@ -51,6 +51,7 @@ internal static class StoredCluster
             var difference = await CompareAsync(source) ?? await StoredRegions.CompareAsync(
                 source, Enumerable.Range(1, Count).Select(number => Url(ClientPort + number)));
             difference ??= await StoredQueue.CompareAsync(source, KafkaAddressOf(1));
+            difference ??= await RestartAndGrowAsync(members, command, work);
             Console.WriteLine(difference ?? Success);
             return difference is null ? 0 : 1;
         }
@@ -67,16 +68,41 @@ internal static class StoredCluster
         }
     }
 
+    // The oldest configurations have no addresses, which their leader adds.
+    private static async Task<string?> RestartAndGrowAsync(List<Process> members, string[] command, string work)
+    {
+        for (var number = 1; number <= Count; number++)
+        {
+            using var stopped = members[number - 1];
+            stopped.Kill();
+            await stopped.WaitForExitAsync();
+            members[number - 1] = Start(command, number, work);
+            await ServingAsync(members[number - 1]);
+        }
+
+        const int Added = Count + 1;
+        using var first = Connect(1);
+        await CallAsync<MemberAddRequest, MemberAddResponse>(
+            first, new MemberAddRequest { PeerURLs = { Url(PeerPort + Added) }, IsLearner = true });
+        members.Add(Start(command, Added, work));
+        await ServingAsync(members[^1]);
+        using var added = Connect(Added);
+        var key = new RangeRequest { Key = ByteString.CopyFromUtf8("new") };
+        return (await CallAsync<RangeRequest, RangeResponse>(added, key)).Count == 1 ? null : "a new member lacks a key";
+    }
+
     private static Process Start(string[] command, int number, string work)
     {
-        var initial = Enumerable.Range(1, Count).Select(member => $"m{member}={Url(PeerPort + member)}");
+        var state = number <= Count ? "new" : "existing";
+        var initial = Enumerable.Range(1, Math.Max(Count, number))
+            .Select(member => $"m{member}={Url(PeerPort + member)}");
         var program = new ProcessStartInfo(
             command[0],
             [
                 .. command[1..], "server", "--name", $"m{number}", "--data-dir", Path.Combine(work, $"m{number}"),
                 "--listen-client-urls", Url(ClientPort + number), "--advertise-client-urls", Url(ClientPort + number),
                 "--listen-peer-urls", Url(PeerPort + number), "--initial-advertise-peer-urls", Url(PeerPort + number),
-                "--initial-cluster", string.Join(',', initial), "--initial-cluster-state", "new",
+                "--initial-cluster", string.Join(',', initial), "--initial-cluster-state", state,
                 "--initial-cluster-token", "fixture", "--listen-kafka-address", KafkaAddressOf(number),
             ])
         {

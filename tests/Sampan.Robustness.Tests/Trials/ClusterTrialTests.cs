@@ -52,39 +52,29 @@ public sealed class ClusterTrialTests(ITestOutputHelper output)
     }
 
     // If the changelog gets a change that cannot be undone, only the first rollback remains possible.
-    [EarlierReleaseFact(EarlierReleaseFactAttribute.Previous)]
+    [ReleaseTheory]
+    [InlineData(false)]
+    [InlineData(true)]
     [Trait("Level", "Nightly"), Trait("Part", "upgrades")]
-    public Task All_parts_survive_a_rolling_upgrade_from_version_0_1_and_a_rollback() =>
-        UpgradeAsync(EarlierReleaseFactAttribute.Previous);
-
-    [EarlierReleaseFact(EarlierReleaseFactAttribute.Transactions)]
-    [Trait("Level", "Nightly"), Trait("Part", "upgrades")]
-    public Task All_parts_survive_a_rolling_upgrade_from_version_0_2_and_a_rollback() =>
-        UpgradeAsync(EarlierReleaseFactAttribute.Transactions);
-
-    [EarlierReleaseFact(EarlierReleaseFactAttribute.Latest)]
-    [Trait("Level", "Nightly"), Trait("Part", "upgrades")]
-    public Task All_parts_survive_a_rolling_upgrade_from_version_0_3_and_a_rollback() =>
-        UpgradeAsync(EarlierReleaseFactAttribute.Latest);
-
-    private async Task UpgradeAsync(string commit)
+    public async Task All_parts_survive_a_rolling_upgrade_and_a_rollback(bool hasDefaults)
     {
-        var previous = EarlierReleaseFactAttribute.ProgramOf(commit);
-        using var cluster = new MemberCluster(previous, QueueClients.FlagsOf);
+        var last = Release.Last(hasDefaults);
+        using var cluster = last.StartCluster(QueueClients.FlagsOf);
         await using var load = new ClusterLoad(cluster, _prng.Next());
         await load.StartAsync();
-        (string Program, int[] Members)[] steps =
+        (string Name, Release Release, int[] Members)[] steps =
         [
-            (TestedProgram.Path, [0, 1]), (previous, [0]), (TestedProgram.Path, [2, 0]), (previous, [1, 2, 0]),
+            ("upgrade", Release.Current, [0, 1]), ("roll back", last, [0]),
+            ("upgrade", Release.Current, [2, 0]), ("roll back", last, [1, 2, 0]),
         ];
-        foreach (var (program, member) in steps.SelectMany(step => step.Members.Select(one => (step.Program, one))))
+        foreach (var (name, release, members) in steps)
         {
-            Report($"restart m{member} with {program}", load);
-            await cluster.StopAsync(member);
-            cluster.Members[member].Program = [program, "server"];
-            cluster.Members[member].Start();
-            await cluster.ReadyAsync(0, 1, 2);
-            await load.ProgressAsync(Parts.All);
+            foreach (var member in members)
+            {
+                Report($"{name} m{member}", load);
+                await release.DeployAsync(cluster, member);
+                await load.ProgressAsync(Parts.All);
+            }
         }
 
         // This release restores the backup of the previous one.

@@ -1,13 +1,7 @@
-using Confluent.Kafka;
-using Confluent.Kafka.Admin;
 using Google.Protobuf;
-using Grpc.Core;
-using Sampan.Cli;
 using Sampan.Protocol.Etcd;
-using Sampan.Robustness.Tests.Queues;
 using Sampan.TestClusters;
 using Sampan.TestSupport;
-using Sampan.TestSupport.Processes;
 
 namespace Sampan.Robustness.Tests.Upgrades;
 
@@ -19,27 +13,27 @@ namespace Sampan.Robustness.Tests.Upgrades;
 [Trait("Level", "Nightly"), Trait("Part", "upgrades")]
 public sealed class RollingUpgradeTests
 {
-    private static readonly LeaseGrantRequest _lease = new() { TTL = 600 };
-    private static readonly string _first = EarlierReleaseFactAttribute.ProgramOf(EarlierReleaseFactAttribute.First);
+    private static readonly RangeRequest _all =
+        new() { Key = ByteString.CopyFrom(0), RangeEnd = ByteString.CopyFrom(0) };
 
-    [EarlierReleaseFact(EarlierReleaseFactAttribute.First)]
-    public async Task A_cluster_is_upgraded_and_downgraded_while_clients_write()
+    [ReleaseTheory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_cluster_is_upgraded_and_rolled_back_while_clients_write(bool hasDefaults)
     {
-        using var cluster = new MemberCluster(_first);
+        var last = Release.Last(hasDefaults);
+        using var cluster = last.StartCluster();
         await cluster.ReadyAsync(0, 1, 2);
         var clients = new RetryingClients(cluster);
         using var end = new CancellationTokenSource();
         var writing = clients.RunAsync(end.Token);
-        (string Program, int[] Order)[] rounds =
-        [
-            (TestedProgram.Path, [0, 1, 2]), (_first, [1, 2, 0]),
-        ];
-        foreach (var (program, order) in rounds)
+        (Release Release, int[] Order)[] rounds = [(Release.Current, [0, 1, 2]), (last, [1, 2, 0])];
+        foreach (var (release, order) in rounds)
         {
             foreach (var member in order)
             {
                 await clients.ProgressAsync(keys: 20);
-                await RestartAsync(cluster, member, program);
+                await release.DeployAsync(cluster, member);
                 await clients.ProgressAsync(keys: 20);
                 await AssertSameDataAsync(cluster);
             }
@@ -48,104 +42,77 @@ public sealed class RollingUpgradeTests
         await end.CancelAsync();
         await writing;
         Assert.Empty(clients.Failures);
-        var all = await cluster.CallAsync<RangeRequest, RangeResponse>(
-            0, new RangeRequest { Key = ByteString.CopyFrom(0), RangeEnd = ByteString.CopyFrom(0) });
+        var all = await cluster.CallAsync<RangeRequest, RangeResponse>(0, _all);
         Assert.Equal(
             clients.Written.Order(StringComparer.Ordinal),
             all.Kvs.Select(pair => pair.Key.ToStringUtf8()).Intersect(clients.Written, StringComparer.Ordinal));
     }
 
-    /// <summary>It would skip the commands that it does not know, and have other data from then on.</summary>
-    [EarlierReleaseFact(EarlierReleaseFactAttribute.First)]
-    public async Task A_member_of_an_earlier_release_never_meets_a_lease()
+    [ReleaseTheory]
+    [InlineData("defaults: \"0.4\"\n")]
+    [InlineData("defaults: 0.3\r\n")]
+    public async Task A_settings_file_works_without_defaults_and_again_with_it_after_a_rollback(string setting)
     {
-        using var cluster = new MemberCluster(_first);
-        await cluster.ReadyAsync(0, 1, 2);
-        await RestartAsync(cluster, 0, TestedProgram.Path);
-        await RestartAsync(cluster, 1, TestedProgram.Path);
-        var refused = await Assert.ThrowsAsync<RpcException>(
-            () => cluster.CallAsync<LeaseGrantRequest, LeaseGrantResponse>(0, _lease));
-        Assert.Equal(StatusCode.FailedPrecondition, refused.StatusCode);
-        TroubleshootingPage.Explains("runs an earlier release", "upgrade", GrpcClient.ReasonOf(refused));
+        var path = Path.GetTempFileName();
+        try
+        {
+            await File.WriteAllTextAsync(path, setting);
+            var last = Release.Last(hasDefaults: false);
+            using var cluster = last.StartCluster(_ => ["--config-file", path], members: 1);
+            await PutAsync(cluster, "before");
 
-        await RestartAsync(cluster, 2, TestedProgram.Path);
-        await cluster.UntilAsync("a lease is granted", async () =>
-            (await cluster.CallAsync<LeaseGrantRequest, LeaseGrantResponse>(0, _lease)).ID != 0);
-        await cluster.ReadyAsync(0, 1, 2);
+            var member = cluster.Members[0];
+            await cluster.StopAsync(0);
+            Release.Current.Start(member);
+            await cluster.UntilAsync("the setting is refused", () => Task.FromResult(!member.IsRunning));
+            Assert.Matches("defaults.*there is no such setting", member.Said.Last(line => line.Length > 0));
 
-        var member = cluster.Members[2];
-        await cluster.StopAsync(2);
-        member.Program = [_first, "server"];
-        member.Start();
-        await cluster.UntilAsync("the earlier release refuses the data", () => Task.FromResult(!member.IsRunning));
-        Assert.Equal(1, member.ExitCode);
+            await File.WriteAllTextAsync(path, "# no settings\n");
+            Release.Current.Start(member);
+            await PutAsync(cluster, "upgraded");
 
-        member.Program = [TestedProgram.Path, "server"];
-        member.Start();
-        await cluster.ReadyAsync(0, 1, 2);
-        await AssertSameDataAsync(cluster);
+            await File.WriteAllTextAsync(path, setting);
+            await last.DeployAsync(cluster, 0);
+            var keys = (await cluster.CallAsync<RangeRequest, RangeResponse>(0, _all)).Kvs;
+            Assert.Subset(
+                keys.Select(pair => pair.Key.ToStringUtf8()).ToHashSet(StringComparer.Ordinal),
+                new HashSet<string>(["before", "upgraded"], StringComparer.Ordinal));
+        }
+        finally
+        {
+            File.Delete(path);
+        }
     }
 
-    [EarlierReleaseFact(EarlierReleaseFactAttribute.First)]
-    public async Task The_queue_is_refused_until_all_members_are_upgraded()
+    /// <summary>The store with the smaller ID dials first, so the first and the last member differ.</summary>
+    [ReleaseTheory(Release.OutdatedCommit)]
+    [InlineData(0)]
+    [InlineData(2)]
+    public async Task A_member_that_skips_a_release_is_told_the_way_and_can_take_it(int hasty)
     {
-        using var cluster = new MemberCluster(_first);
+        using var cluster = Release.Outdated.StartCluster();
         await cluster.ReadyAsync(0, 1, 2);
-        var first = cluster.Members[0];
-        await RestartAsync(cluster, 0, TestedProgram.Path, hasQueue: true);
-        await RestartAsync(cluster, 1, TestedProgram.Path, hasQueue: true);
-        await AssertQueueIsRefusedAsync(cluster);
-
-        // Neither the setting nor the refused client prevents the return.
-        await RestartAsync(cluster, 2, TestedProgram.Path, hasQueue: true);
-        await RestartAsync(cluster, 0, _first);
-        await AssertSameDataAsync(cluster);
-
-        // Producers that retry get their acknowledgments when the last member is upgraded.
-        await using (var clients = new QueueClients(cluster, seed: 1))
+        await PutAsync(cluster, "before");
+        await cluster.StopAsync(hasty);
+        Release.Current.Start(cluster.Members[hasty]);
+        foreach (var member in cluster.Members)
         {
-            var refusals = cluster.Members[1..].SelectMany(member => member.Said)
-                .Where(line => line.Contains("the message queue cannot start", StringComparison.Ordinal));
-            clients.Send();
-            await cluster.UntilAsync("a member logs the refusal", () => Task.FromResult(refusals.Any()));
-            Assert.Equal(0, clients.History.Acknowledged);
-            await RestartAsync(cluster, 0, TestedProgram.Path, hasQueue: true);
-            await clients.MoreAsync(100);
-            await clients.CheckAsync();
+            var refusals = member.Said.Where(line => line.Contains("Sampan 0.4 first", StringComparison.Ordinal));
+            await cluster.UntilAsync($"{member.Name} logs the way", () => Task.FromResult(refusals.Any()));
+            TroubleshootingPage.Explains("uses version", "upgrade all members to version 0.4 first", refusals.First());
         }
 
-        await QueueFiles.AreCopiedAsync(cluster);
-        await cluster.StopAsync(0);
-        (first.Program, first.MoreFlags) = ([_first, "server"], []);
-        first.Start();
-        await cluster.UntilAsync("the earlier release refuses the data", () => Task.FromResult(!first.IsRunning));
-        Assert.Equal(1, first.ExitCode);
+        await Release.Last(hasDefaults: false).DeployAsync(cluster, hasty, 1, 2 - hasty);
+        await Release.Current.RunAsync(cluster.Members[0], "upgrade", "finish");
+        await Release.Current.DeployAsync(cluster, 0, 1, 2);
+        await PutAsync(cluster, "after");
+        await AssertSameDataAsync(cluster);
     }
 
-    private static async Task AssertQueueIsRefusedAsync(MemberCluster cluster)
+    private static async Task PutAsync(MemberCluster cluster, string key)
     {
-        using var admin = new AdminClientBuilder(
-            new AdminClientConfig { BootstrapServers = cluster.Members[0].KafkaAddress })
-            .SetLogHandler((_, _) => { })
-            .Build();
-        var refusal = string.Empty;
-        await cluster.UntilAsync("an answer that is no timeout", async () =>
-        {
-            var failure = await Assert.ThrowsAnyAsync<KafkaException>(
-                () => admin.CreateTopicsAsync([new TopicSpecification { Name = "orders", NumPartitions = 1 }]));
-            refusal = failure.Message;
-            return (failure as CreateTopicsException)?.Results[0].Error.Code == ErrorCode.PolicyViolation;
-        });
-        TroubleshootingPage.Explains("runs an earlier release", "upgrade", refusal);
-    }
-
-    private static async Task RestartAsync(MemberCluster cluster, int member, string program, bool hasQueue = false)
-    {
-        await cluster.StopAsync(member);
-        cluster.Members[member].MoreFlags = hasQueue ? QueueClients.FlagsOf(cluster.Members[member]) : [];
-        cluster.Members[member].Program = [program, "server"];
-        cluster.Members[member].Start();
-        await cluster.ReadyAsync(0, 1, 2);
+        await cluster.ReadyAsync(0);
+        await cluster.CallAsync<PutRequest, PutResponse>(0, new PutRequest { Key = ByteString.CopyFromUtf8(key) });
     }
 
     private static async Task AssertSameDataAsync(MemberCluster cluster)

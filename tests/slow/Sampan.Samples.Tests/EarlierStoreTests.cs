@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Formats.Tar;
 using System.IO.Compression;
 using Sampan.TestSupport;
@@ -6,7 +7,8 @@ using Sampan.TestSupport.Processes;
 namespace Sampan.Samples.Tests;
 
 /// <summary>
-/// Purpose: embedded stores continue the data of a release that reloaded its states, and run beside its stores.
+/// Purpose: embedded stores continue the data of a release that reloaded its states, and run together with
+/// stores of the last release.
 /// </summary>
 public sealed class EarlierStoreTests : IDisposable
 {
@@ -16,6 +18,7 @@ public sealed class EarlierStoreTests : IDisposable
 
     private readonly string _folder = Directory.CreateTempSubdirectory("sampan-earlier-").FullName;
     private readonly List<ChildProcess> _started = [];
+    private string _defaults = "0.4";
 
     [Fact]
     public async Task Stored_reloads_give_the_order_that_their_release_had()
@@ -35,17 +38,19 @@ public sealed class EarlierStoreTests : IDisposable
     }
 
     [Theory]
-    [InlineData("88a0e150")]
-    [InlineData("07c1ce3b")]
+    [InlineData("")]
+    [InlineData("0.4")]
     [Trait("Level", "Nightly"), Trait("Part", "upgrades")]
-    public async Task Old_and_new_stores_have_equal_states_under_each_leader(string commit)
+    public async Task Old_and_new_stores_have_equal_states_under_each_leader(string defaults)
     {
-        var old = await SamplePackages.BuildEarlierAsync(commit, Project, _folder);
+        _defaults = defaults;
+        var old = await SamplePackages.BuildEarlierAsync("8a53eda0", Project, _folder);
         var addresses = Ports.Take(3).Select(port => $"127.0.0.1:{port}").ToArray();
         ChildProcess[] stores = [.. Enumerable.Range(1, 3).Select(id => Start(old, id, addresses))];
         (int, string)[] restarts =
         [
-            (1, old), (1, _source), (2, _source), (2, old), (2, _source), (3, old), (3, _source), (1, old), (3, old),
+            (1, old), (1, _source), (2, _source), (2, old), (2, _source), (3, old), (3, _source),
+            (1, old), (3, old), (2, old),
         ];
         foreach (var (id, project) in restarts)
         {
@@ -91,7 +96,9 @@ public sealed class EarlierStoreTests : IDisposable
 
     private ChildProcess Start(string project, int id, params string[] addresses)
     {
-        _started.Add(new ChildProcess($"{project}/bin/Release/net10.0/Jobs", [_folder, $"{id}", .. addresses]));
+        var start = new ProcessStartInfo($"{project}/bin/Release/net10.0/Jobs", [_folder, $"{id}", .. addresses]);
+        start.Environment["JOBS_DEFAULTS"] = _defaults;
+        _started.Add(new ChildProcess(start));
         return _started[^1];
     }
 }

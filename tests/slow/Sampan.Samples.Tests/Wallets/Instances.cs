@@ -22,11 +22,13 @@ internal sealed class Instances(string folder) : IDisposable
         (process, run) => process.Output.Split('\n').Where(line => line is not ([] or [' ', ..]))
             .Select(line => $"{run}: {line[..Math.Min(line.Length, 400)]}"));
 
+    public string UrlOf(int instance) => MemberProcess.Url(_ports[instance]);
+
     public async Task StartAsync(int instance, string program, params string[] settings)
     {
         string[] arguments =
         [
-            $"--urls={MemberProcess.Url(_ports[instance])}", $"--SampanServices:LastGoodFile=last-{instance}.json",
+            $"--urls={UrlOf(instance)}", $"--SampanServices:LastGoodFile=last-{instance}.json",
             "--SampanServices:StartTimeout=2m", "--SampanServices:DrainTime=0s", "--Logging:LogLevel:Default=Warning",
             "--Logging:LogLevel:Microsoft.Hosting=Information", "--Logging:LogLevel:Microsoft.EntityFrameworkCore=None",
             "--Logging:Console:FormatterName=simple", "--Logging:Console:FormatterOptions:SingleLine=true",

@@ -8,25 +8,38 @@ using Xunit.Abstractions;
 namespace Sampan.Samples.Tests.Wallets;
 
 /// <summary>
-/// Purpose: the sagas, messages, offsets, jobs and tenants of an application with the packages of the previous release
-/// continue while its instances are upgraded one at a time.
+/// Purpose: the sagas, messages, inbox rows, quotas, jobs and tenants of an application with the packages of the last
+/// release continue while its instances are upgraded one at a time, and rolled back.
 /// </summary>
 [Trait("Level", "Nightly"), Trait("Part", "upgrades")]
 public sealed class MixedVersionTests(ITestOutputHelper output) : IDisposable
 {
-    private const string Project = "tests/compatibility/wallet-0c042d7";
+    private const string Project = "tests/compatibility/wallet-8a53eda0";
     private const string Paid = """["deposit","message","withdraw"]""";
+    private const int Permits = 6;
+
+    // The instances while their versions differ.
     private const int Old = 0;
     private const int New = 1;
 
+    private static readonly string[] _tenants = ["acme", "globex", "initech"];
+
     private readonly string _folder = Directory.CreateTempSubdirectory("sampan-mixed-").FullName;
+    private int _payments;
 
     [PostgresFact]
-    public async Task Old_and_new_instances_continue_each_others_work()
+    public Task Instances_continue_each_others_work_if_the_old_ones_have_defaults() =>
+        RunAsync("--SampanServices:Defaults=0.4");
+
+    [PostgresFact]
+    public Task Instances_continue_each_others_work_if_the_old_ones_have_no_defaults() => RunAsync();
+
+    public void Dispose() => Directory.Delete(_folder, recursive: true);
+
+    private async Task RunAsync(params string[] oldSettings)
     {
-        string[] projects =
-            [await SamplePackages.BuildEarlierAsync("0c042d7d", Project, _folder), $"{RepositoryRoot.Path}/{Project}"];
-        var programs = Array.ConvertAll(projects, project => $"{project}/bin/Release/net10.0/Shop");
+        var old = $"{await SamplePackages.BuildEarlierAsync("8a53eda0", Project, _folder)}/bin/Release/net10.0/Shop";
+        var current = $"{RepositoryRoot.Path}/{Project}/bin/Release/net10.0/Shop";
         await using var cluster = await LocalServer.StartAsync();
         using var database = new PostgresServer(Ports.Take(1)[0], isDurable: false);
         var server = $"--server=a={database.ConnectionString.Split(";Database=")[0]}";
@@ -34,10 +47,16 @@ public sealed class MixedVersionTests(ITestOutputHelper output) : IDisposable
         Assert.True(created.Code == 0, created.Said);
         using var shop = new Instances(_folder);
         string[] settings =
-            [$"--SampanServices:Endpoints={cluster.Endpoint}", $"--SampanServices:Kafka={cluster.KafkaAddress}"];
+        [
+            $"--SampanServices:Endpoints={cluster.Endpoint}", $"--SampanServices:Kafka={cluster.KafkaAddress}",
+            $"--Quotas:api:Permits={Permits}", "--Quotas:api:Window=1h", $"--Bank={shop.UrlOf(Old)}",
+        ];
         try
         {
-            await UpgradeAsync(shop, version => shop.StartAsync(version, programs[version], settings));
+            await UpgradeAsync(
+                shop,
+                instance => shop.StartAsync(instance, old, [.. settings, .. oldSettings]),
+                instance => shop.StartAsync(instance, current, settings));
         }
         finally
         {
@@ -45,48 +64,107 @@ public sealed class MixedVersionTests(ITestOutputHelper output) : IDisposable
         }
     }
 
-    public void Dispose() => Directory.Delete(_folder, recursive: true);
-
-    private static async Task UpgradeAsync(Instances shop, Func<int, Task> start)
+    private async Task UpgradeAsync(Instances shop, Func<int, Task> startOld, Func<int, Task> startNew)
     {
-        await start(Old);
+        await startOld(Old);
+        await startOld(New);
         await shop.SendAsync("POST /acme");
-        await PayAsync(shop, "/acme/before", Old, Old);
         await shop.UntilAnswersAsync("approval", "POST /acme/waiting");
         await shop.SendAsync("POST /acme/report/job");
+        using var end = new CancellationTokenSource();
+        var load = KeepPayingAsync(shop, end.Token);
 
-        await start(New);
+        await DeployAsync(New, "TERM", startNew);
+        await ShareWorkAsync(shop);
+        await ShareInboxAsync(shop);
+        await ShareQuotaAsync(shop);
+        await shop.SendAsync("POST /acme/delayed/send", instance: Old);
+        await DeployAsync(Old, "KILL", startNew);
+        await PayAsync(shop, "/acme/waiting");
+        await shop.UntilAnswersAsync("""["message"]""", "GET /acme/delayed");
+        await RunJobAsync(shop, "/acme/report");
+
+        await shop.UntilAnswersAsync("approval", "POST /globex/waiting");
+        await shop.SendAsync("POST /globex/report/job");
+        await DeployAsync(Old, "TERM", startOld);
+        await DeployAsync(New, "KILL", startOld);
+        await PayAsync(shop, "/globex/waiting");
+        await RunJobAsync(shop, "/globex/report");
+
+        await end.CancelAsync();
+        await load;
+        for (var payment = 0; payment < _payments; payment++)
+        {
+            Assert.Equal(Paid, await shop.SendAsync($"GET /acme/load{payment}"));
+        }
+
+        async Task DeployAsync(int instance, string signal, Func<int, Task> start)
+        {
+            await shop.EndAsync(instance, signal);
+            await start(instance);
+            var goal = Volatile.Read(ref _payments) + 2;
+            await Until.TrueAsync(
+                "more payments", () => Task.FromResult(load.IsFaulted || Volatile.Read(ref _payments) >= goal));
+        }
+    }
+
+    private async Task KeepPayingAsync(Instances shop, CancellationToken end)
+    {
+        while (!end.IsCancellationRequested)
+        {
+            await PayAsync(shop, $"/acme/load{_payments}");
+            Interlocked.Increment(ref _payments);
+        }
+    }
+
+    private static async Task ShareWorkAsync(Instances shop)
+    {
         await shop.SendAsync("POST /globex", instance: New);
         await shop.SendAsync("POST /initech", instance: Old);
         await Task.WhenAll(
-            from tenant in (string[])["acme", "globex", "initech"]
+            from tenant in _tenants
             from i in Enumerable.Range(0, 8)
             select PayAsync(shop, $"/{tenant}/{i}", starter: i % 2, approver: i / 2 % 2));
-
-        // An old instance would drop the saga's tenant, so it leaves the saga until a new instance runs.
-        await shop.UntilAnswersAsync("approval", "POST /globex/new", instance: New);
-        await shop.EndAsync(New, "TERM");
-        await Until.TrueAsync("the old instance to leave the saga", () => Task.FromResult(
-            shop.Said.Any(line => line.Contains("can continue the saga pay globex:new", StringComparison.Ordinal))));
-        await PayAsync(shop, "/globex/alone", Old, Old);
-        await shop.SendAsync("POST /acme/delayed/send");
-        await shop.EndAsync(Old, "KILL");
-
-        await start(New);
-        await PayAsync(shop, "/acme/waiting", New, New);
-        await PayAsync(shop, "/globex/new", New, New);
-        await shop.UntilAnswersAsync("""["message"]""", "GET /acme/delayed");
-        await shop.SendAsync("POST /acme/report/job/run");
-        await shop.UntilAnswersAsync("""["job"]""", "GET /acme/report");
-        Assert.Equal(Paid, await shop.SendAsync("GET /globex/alone"));
-        Assert.Single(shop.Said, line => line.EndsWith("received before", StringComparison.Ordinal));
     }
 
-    // The other instance gets the request again, as from a client that retries.
-    private static async Task PayAsync(Instances shop, string path, int starter, int approver)
+    private static async Task ShareInboxAsync(Instances shop)
+    {
+        await shop.SendAsync("POST /acme/key/once", instance: Old);
+        await shop.SendAsync("POST /acme/key/once", instance: New);
+        await shop.SendAsync("POST /acme/key/once/undo", instance: New);
+        Assert.Equal("""["once","undo"]""", await shop.SendAsync("GET /acme/key"));
+
+        // The new instance runs these sagas, and their first step is an endpoint of the old one.
+        await shop.UntilAnswersAsync("Succeeded", "POST /acme/covered/charge/true", instance: New);
+        await shop.UntilAnswersAsync("Undone", "POST /acme/refused/charge/false", instance: New);
+        Assert.Equal("""["credit","debit"]""", await shop.SendAsync("GET /acme/covered"));
+        Assert.Equal("[]", await shop.SendAsync("GET /acme/refused"));
+    }
+
+    private static async Task ShareQuotaAsync(Instances shop)
+    {
+        await shop.UntilAnswersAsync("true", "GET /permit", instance: Old);
+        await shop.UntilAnswersAsync("true", "GET /permit", instance: New);
+        var granted = 2;
+        for (var request = 0; request < 4 * Permits; request++)
+        {
+            granted += await shop.SendAsync("GET /permit", instance: request % 2) is "true" ? 1 : 0;
+        }
+
+        Assert.InRange(granted, 2, Permits);
+    }
+
+    private static async Task RunJobAsync(Instances shop, string path)
+    {
+        await shop.SendAsync($"POST {path}/job/run");
+        await shop.UntilAnswersAsync("""["job"]""", $"GET {path}");
+    }
+
+    // Another instance gets the request again, as from a client that retries.
+    private static async Task PayAsync(Instances shop, string path, int? starter = null, int? approver = null)
     {
         await shop.UntilAnswersAsync("approval", $"POST {path}", instance: starter);
-        await shop.UntilAnswersAsync("Accepted", $"POST {path}/approve", instance: approver);
+        await shop.SendAsync($"POST {path}/approve", instance: approver);
         await shop.UntilAnswersAsync("Succeeded", $"POST {path}", instance: approver);
         await shop.UntilAnswersAsync(Paid, $"GET {path}");
     }
