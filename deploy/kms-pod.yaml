@@ -12,7 +12,7 @@ spec:
   priority: 2000001000
   containers:
     - name: kms
-      image: sampan:0.4.0
+      image: sampan:0.5.0
       imagePullPolicy: IfNotPresent
       args:
         - kms

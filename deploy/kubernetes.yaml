@@ -100,7 +100,7 @@ spec:
                 matchLabels: {app: sampan}
       containers:
         - name: sampan
-          image: sampan:0.4.0
+          image: sampan:0.5.0
           args:
             - server
             - --name=$(POD_NAME)

@@ -56,7 +56,7 @@ spec:
             matchLabels: {app: sampan-pods}
       containers:
         - name: sampan
-          image: sampan:0.4.0
+          image: sampan:0.5.0
           args:
             - pods
             - follow

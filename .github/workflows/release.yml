@@ -1,4 +1,4 @@
-# For a tag such as v0.4.0: makes the files of the release, installs each on an empty system, and attaches them to a draft.
+# For a tag such as v0.5.0: makes the files of the release, installs each on an empty system, and attaches them to a draft.
 # To publish the packages, unpack sampan-VERSION-packages.zip and use `dotnet nuget push`.
 name: Release
 on:

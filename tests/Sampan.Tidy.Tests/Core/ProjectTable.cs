@@ -295,8 +295,7 @@ internal static class ProjectTable
         new(
             "Services",
             ProjectKind.Async,
-            ["Base", "Client", "Configuration", "Discovery", "EtcdClient", "Locks"],
-            FirstEventId: 26000)
+            ["Base", "Client", "Configuration", "Discovery", "EtcdClient", "Locks"])
         {
             Namespace = Embedded,
             Packages =

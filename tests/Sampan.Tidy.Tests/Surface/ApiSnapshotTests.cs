@@ -5,8 +5,8 @@ using Sampan.Tidy.Tests.Words;
 namespace Sampan.Tidy.Tests.Surface;
 
 /// <summary>
-/// Purpose: a program that was written against a released version still builds. The snapshots in <c>api/</c> contain
-/// the types that programs reach and no others.
+/// Purpose: no change of the public API goes unnoticed. The snapshots in <c>api/</c> contain the types that programs
+/// reach and no others.
 /// </summary>
 public sealed class ApiSnapshotTests
 {

@@ -51,7 +51,7 @@ public sealed class DataFolderTests(SamplePackages packages)
     public async Task No_kind_of_project_contains_data()
     {
         await WriteProjectAsync(
-            "Library", string.Empty, "<PackageReference Include=\"Sampan.Hosting\" Version=\"0.4.0\" />");
+            "Library", string.Empty, "<PackageReference Include=\"Sampan.Hosting\" Version=\"0.5.0\" />");
         foreach (var kind in new[] { string.Empty, ".Web", ".Worker" })
         {
             // The package is only referenced transitively.
