@@ -178,7 +178,6 @@ public sealed class OutboxTests(Simulator simulator)
         {
             _world = world;
             Admin = new Administrator(world);
-            Cluster.Flags["defaults"] = "0.4";
             Admin.Found(members);
             Topic = new Messages(world, Cluster, "t", partitions: 1);
             Cluster.Do("create a topic", Topic.CreateAsync);
