@@ -35,9 +35,6 @@ internal sealed class CommandRun(ReadOnlyMemory<byte>[] commands, ulong? term)
     /// </summary>
     public RaftException?[]? Refusals { get; private set; }
 
-    /// <summary>Whether the attempt has failed because a store of an earlier release takes no runs.</summary>
-    public bool NeedsSingleCommands { get; set; }
-
     /// <summary>Whether <see cref="Place"/> was called.</summary>
     public bool WasPlaced { get; private set; }
 

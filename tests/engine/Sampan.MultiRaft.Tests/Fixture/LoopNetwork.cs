@@ -194,7 +194,7 @@ internal sealed class LoopNetwork
     private bool IsMuted(LoopTransport one, LoopTransport other) =>
         _muted.Contains((one.Store, other.Store)) || _muted.Contains((other.Store, one.Store));
 
-    private void Introduce(LoopTransport from, LoopTransport to)
+    private static void Introduce(LoopTransport from, LoopTransport to)
     {
         var hello = from.Handler!.Introduce(to.Store); // Both have started.
         to.Handler?.Decide(hello, new Reply(from, to));

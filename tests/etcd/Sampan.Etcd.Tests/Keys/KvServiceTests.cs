@@ -83,12 +83,12 @@ public sealed class KvServiceTests
 
     [Theory]
     [MemberData(nameof(Refusals), DisableDiscoveryEnumeration = true)]
-    internal async Task What_is_wrong_with_a_request_is_told_at_the_door(
-        string what, string method, byte[] request, GrpcStatusCode code, string text)
+    public async Task What_is_wrong_with_a_request_is_told_at_the_door(
+        string what, string method, byte[] request, Enum code, string text)
     {
         Assert.NotEmpty(what);
         var answer = await _services.CallAsync(method, request, CancellationToken.None);
-        answer.IsRefused(code, $"etcdserver: {text}");
+        answer.IsRefused((GrpcStatusCode)code, $"etcdserver: {text}");
         Assert.Equal((0, 0), (_services.Group.Proposals, _services.Group.Reads.Count));
     }
 
