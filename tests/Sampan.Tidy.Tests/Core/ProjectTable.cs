@@ -285,7 +285,7 @@ internal static class ProjectTable
         {
             Namespace = Embedded, Packages = ["Confluent.Kafka"], IsWeb = true, MayLock = true, MayInject = true,
         },
-        new("Messages.EntityFrameworkCore", ProjectKind.Async, ["Base", "EtcdClient", "Messages", "Sagas"])
+        new("Messages.EntityFrameworkCore", ProjectKind.Async, ["EtcdClient", "Messages", "Sagas"])
         {
             Namespace = Embedded,
             Packages = ["Microsoft.EntityFrameworkCore.Relational"],

@@ -18,8 +18,8 @@ public sealed class OutboxTests(Databases databases, SharedQueue queue) : IClass
     public async Task Concurrent_transactions_of_two_instances_send_in_the_order_of_their_commits(Access access)
     {
         var bank = await databases.CreateAsync(access);
-        await using var first = await StartAsync(queue, services => AddOutbox(services, bank));
-        await using var second = await StartAsync(queue, services => AddOutbox(services, bank));
+        await using var first = await StartAsync(queue, services => AddDatabase(services, bank));
+        await using var second = await StartAsync(queue, services => AddDatabase(services, bank));
         var committed = new List<int>();
         await Parallel.ForAsync(0, 60, new ParallelOptions { MaxDegreeOfParallelism = 6 }, async (number, _) =>
             await TransactAsync(number % 2 == 0 ? first : second, bank, number, () =>
@@ -49,7 +49,7 @@ public sealed class OutboxTests(Databases databases, SharedQueue queue) : IClass
     public async Task Rows_wait_while_a_topic_is_refused_and_another_instance_sends_them(Access access)
     {
         var bank = await databases.CreateAsync(access);
-        await using (var first = await StartAsync(queue, services => AddOutbox(services, bank)))
+        await using (var first = await StartAsync(queue, services => AddDatabase(services, bank)))
         {
             await using var connection = bank.Connect();
             await connection.OpenAsync();
@@ -68,7 +68,7 @@ public sealed class OutboxTests(Databases databases, SharedQueue queue) : IClass
         }
 
         await queue.ReadAsync(_topic, 0);
-        await using var second = await StartAsync(queue, services => AddOutbox(services, bank));
+        await using var second = await StartAsync(queue, services => AddDatabase(services, bank));
         Assert.Distinct((await queue.ReadAsync(_topic, Outbox.OutboxTable.RowsMax + 1)).Select(one => one.Value));
     }
 
@@ -84,7 +84,7 @@ public sealed class OutboxTests(Databases databases, SharedQueue queue) : IClass
         await OutboxApp.TakeAsync(bank);
         await bank.ExecuteAsync($"insert into sampan_outbox (topic, message) values ('{_topic}', '{row}')");
 
-        await using var app = await StartAsync(queue, services => AddOutbox(services, bank));
+        await using var app = await StartAsync(queue, services => AddDatabase(services, bank));
 
         var sent = Assert.Single(await queue.ReadAsync(_topic, 1));
         Assert.Equal(("ann", "30"), (sent.Key, sent.Value));
@@ -97,7 +97,7 @@ public sealed class OutboxTests(Databases databases, SharedQueue queue) : IClass
         var bank = await databases.CreateAsync(Access.SqliteContext);
         await bank.ExecuteAsync("create table sampan_outbox (id integer primary key, topic text, other text)");
         await using var app = await StartAsync(
-            queue, services => AddOutbox(services, bank).AddSingleton(new Scripted.Script()));
+            queue, services => AddDatabase(services, bank).AddSingleton(new Scripted.Script()));
         await Assert.ThrowsAnyAsync<Exception>(() => TestedBank.RequestAsync(app.Services, bank, async one =>
         {
             await one.WriteAsync(0);
@@ -121,7 +121,7 @@ public sealed class OutboxTests(Databases databases, SharedQueue queue) : IClass
         MessageApp? app = null;
         await using var running = app = await StartAsync(
             queue,
-            services => AddOutbox(services, bank).AddMessageHandler<Order, Handler>($"{_topic}-in").InOrder()
+            services => AddDatabase(services, bank).AddMessageHandler<Order, Handler>($"{_topic}-in").InOrder()
                 .RetryAfter(TimeSpan.FromMilliseconds(1)),
             HandleAsync);
         foreach (var number in (int[])[1, 0, 2])
@@ -147,7 +147,7 @@ public sealed class OutboxTests(Databases databases, SharedQueue queue) : IClass
             });
     }
 
-    private static IServiceCollection AddOutbox(IServiceCollection services, Bank bank) =>
+    private static IServiceCollection AddDatabase(IServiceCollection services, Bank bank) =>
         TestedBank.AddDatabase(services, bank);
 
     private async Task TransactAsync(MessageApp app, Bank bank, int number, Func<bool> commits)
