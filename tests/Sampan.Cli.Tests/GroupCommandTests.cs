@@ -86,10 +86,12 @@ public sealed class GroupCommandTests : IDisposable
     public async Task A_group_is_saved_and_restored()
     {
         var path = Path.Combine(_folder, "counter.backup");
+        var second = Path.Combine(_folder, "second.backup");
         await using (var host = await StoreHost.StartAsync(_folder))
         {
             using var client = new SampanClient(host.Address);
             await client.Group(1, Counter.NewCommands()).ProposeAsync(new Counter.Add(5));
+            await client.Group(2, Counter.NewCommands()).ProposeAsync(new Counter.Add(1));
             string[] endpoint = ["--endpoint", host.Address];
             var saved = await CommandRun.OfAsync(["group", "1", "save", path, .. endpoint]);
             Assert.Equal((0, string.Empty), (saved.Code, saved.Error));
@@ -97,10 +99,11 @@ public sealed class GroupCommandTests : IDisposable
             var unknown = await CommandRun.OfAsync(["group", "9", "save", path, .. endpoint]);
             Assert.Contains("There is no group 9", unknown.Error, StringComparison.Ordinal);
             Assert.Equal([path], Directory.GetFiles(_folder));
+            Assert.Empty((await CommandRun.OfAsync(["group", "2", "save", second, .. endpoint])).Error);
         }
 
         string[] restore = ["group", "restore", path, "--data-path", Path.Combine(_folder, "new", "store-{Store}")];
-        var restored = await CommandRun.OfAsync(restore);
+        var restored = await CommandRun.OfAsync([.. restore, second]);
         Assert.Equal((0, string.Empty), (restored.Code, restored.Error));
         var cluster = restored.Output.TrimEnd().Split(' ')[^1];
         await using (var host = await StoreHost.StartAsync(

@@ -64,10 +64,9 @@ public sealed class RecoverCommandTests : IDisposable
 
         // One store returns without data, the other with its old data. Neither serves requests, and both say what to
         // do.
-        Assert.Contains("`recover`", await FailureOfAsync(options[1]), StringComparison.Ordinal);
+        Assert.Contains("recover`", await FailureOfAsync(options[1]), StringComparison.Ordinal);
         var reason = await FailureOfAsync(options[2]);
-        var sentence = $"store {options[2].Self.Id:x} (store2) belongs to the majority that `recover` excluded";
-        Assert.True(reason.Contains(sentence, StringComparison.Ordinal), reason);
+        Assert.Contains("is excluded from its cluster, after `sampan recover`", reason, StringComparison.Ordinal);
         Assert.Equal("alone", await left.GetAsync("key"));
     }
 

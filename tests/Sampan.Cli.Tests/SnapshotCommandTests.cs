@@ -125,6 +125,6 @@ public sealed class SnapshotCommandTests : IDisposable
         [
             "snapshot", "restore", Backup, "--name", member.Name, "--data-dir", path,
             "--initial-advertise-peer-urls", ClusterMember.Text(member.Self.PeerUrl),
-            "--initial-cluster", string.Join(',', member.Members), .. more,
+            "--initial-cluster", string.Join(',', member.Members), "--initial-cluster-token=sampan-cluster", .. more,
         ]);
 }

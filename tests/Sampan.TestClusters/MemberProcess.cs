@@ -106,8 +106,8 @@ public sealed class MemberProcess : IDisposable
         string[] settings = ["--name", "--data-dir", "--initial-cluster", "--initial-advertise-peer-urls"];
         var (code, said) = await RunAsync(
         [
-            command, "restore", snapshotPath, .. _flags.Chunk(2).Where(pair => settings.Contains(pair[0]))
-                .SelectMany(pair => pair),
+            command, "restore", snapshotPath, "--initial-cluster-token=sampan-cluster",
+            .. _flags.Chunk(2).Where(pair => settings.Contains(pair[0])).SelectMany(pair => pair),
         ]);
         Assert.True(code == 0, said);
     }

@@ -23,7 +23,7 @@ public sealed class RecoveryEntriesTests : IDisposable
         await recovered.Server.Published;
         const string Section = "see [The majority is lost for good](#the-majority-is-lost-for-good)";
         TroubleshootingPage.Explains(
-            "belongs to the majority that", Section, await ServerRuns.FailureOfAsync(options[2]));
+            "is excluded from its cluster", Section, await ServerRuns.FailureOfAsync(options[2]));
 
         var url = ClusterMember.Text(options[2].Self.PeerUrl);
         var printed = await ServerRuns.ChangeMembersAsync(recovered, "add", "store2", "--peer-urls", url);

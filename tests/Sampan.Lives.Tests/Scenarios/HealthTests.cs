@@ -5,7 +5,6 @@ using Sampan.Lives.Tests.Machines;
 using Sampan.Lives.Tests.Members;
 using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
-using Sampan.Queue.Hosting;
 using Sampan.Queue.Machine;
 using Sampan.Server.KeyValues;
 
@@ -113,25 +112,18 @@ public sealed class HealthTests(Simulator simulator)
     });
 
     [Fact]
-    public Task A_member_that_is_down_never_makes_a_gap_smaller() => simulator.RunAsync(world =>
+    public Task A_rescue_does_not_wait_for_a_member_that_is_down() => simulator.RunAsync(world =>
     {
         var admin = new Administrator(world).Found(members: 3).UseAllParts();
         var members = admin.Cluster.Members;
         var region = new GroupId(members[0].Running!.Core.Queue.Catalog.View.FindTopic("orders")!.Regions[0]);
 
-        // The member that has kept running still knows the release of the stopped one.
-        world.Pass(2 * ProducerExpiry.Interval);
         members[2].Kill();
-        members[0].Restart();
-        world.Repeat("plan a gap", Plan);
-
         members[..2].ForEach(member => member.Restart());
-        world.Pass(TimeSpan.FromSeconds(10));
-        Assert.Contains("does not answer: start or remove it", Plan(), StringComparison.Ordinal);
 
-        string? Plan() => members[0].Call(async member => Assert.Equal(
-            QueueCommandKind.Jump,
-            QueueCommands.KindOf(await member.Core.Queue.Skips.PlanAsync(region, isEmpty: false, default))));
+        world.Repeat("plan a rescue", () => members[0].Call(async member => Assert.Equal(
+            QueueCommandKind.Continue,
+            QueueCommands.KindOf(await member.Core.Queue.Skips.PlanAsync(region, isEmpty: false, default)))));
     });
 
     // A restore gives the empty first region a voter on each member.

@@ -18,7 +18,7 @@ public sealed class IdentityTests(Simulator simulator)
 
     [Theory]
     [InlineData("test", "store-9", false, "and is named test.")]
-    [InlineData("test", "store-2", false, null)]
+    [InlineData("test", "store-2", false, "and is named test.")]
     [InlineData("m1", "store-9", false, "and lists none of the other members")]
     [InlineData("m1", "store-2", true, "already runs")]
     [InlineData("m1", "store-2", false, null)]
@@ -264,7 +264,7 @@ public sealed class IdentityTests(Simulator simulator)
             reasons.Add(wiped.Exit!);
         }
 
-        Assert.All(reasons, reason => Assert.Contains("`recover`", reason, StringComparison.Ordinal));
+        Assert.All(reasons, reason => Assert.Contains("recover`", reason, StringComparison.Ordinal));
         Assert.Contains(reasons, IsOvertaken);
 
         static bool IsOvertaken(string reason) => reason.Contains("it was created here", StringComparison.Ordinal);

@@ -180,6 +180,7 @@ public sealed class OffsetTests(Simulator simulator)
 
         site.Admin.StopAll();
         site.Cluster.Flags.Remove("kafka-skip-offsets");
+        site.Cluster.Members[0].Flags.Remove("kafka-skip-offsets");
         site.Admin.Start(site.Cluster.Members);
         Assert.Equal(0, site.Cluster.Members[0].Running!.Core.Queue.Options.SkippedOffsets);
         site.Write(1);
@@ -205,12 +206,12 @@ public sealed class OffsetTests(Simulator simulator)
         site.Topic.Forget(all: true);
         site.Cluster.Do("create it again", site.Topic.CreateAsync);
         site.Write(1);
-        var jumped = Assert.Single(site.Read());
-        Assert.InRange(jumped, Clock, long.MaxValue);
+        var end = site.ReadEnd();
+        Assert.InRange(end, Clock, long.MaxValue);
 
         site.Recreate();
         site.Write(1);
-        Assert.Equal([jumped + 1], site.Read());
+        Assert.Equal(end + 1, site.ReadEnd());
     });
 
     // A cluster with the topic t, and a consumer that outlives everything.
@@ -261,6 +262,17 @@ public sealed class OffsetTests(Simulator simulator)
         {
             Cluster.Do("read", _reader.ReadAsync);
             return [.. _reader.Received];
+        }
+
+        public long ReadEnd()
+        {
+            var end = 0L;
+            Cluster.Do("list the end", async member =>
+            {
+                var leader = await Topic.FindLeaderAsync(member, partition: 0);
+                end = await Topic.ListOffsetAsync(leader, partition: 0, time: -1);
+            });
+            return end;
         }
 
         public void Recreate()

@@ -97,8 +97,9 @@ internal sealed class TlsStore
         foreach (var member in _members)
         {
             Directory.Delete(_processes.PathOf($"m{member}"), recursive: true);
+            const string Token = "--initial-cluster-token=sampan-cluster";
             var (code, said) = await _processes.RunAsync(
-                TestedProgram.Path, ["snapshot", "restore", backupPath, .. IdentityOf(member), .. flags]);
+                TestedProgram.Path, ["snapshot", "restore", backupPath, Token, .. IdentityOf(member), .. flags]);
             Assert.True(code == 0, said);
         }
 

@@ -52,12 +52,14 @@ public sealed class KeyValueDiskTests : IDisposable
         var refusal = await Assert.ThrowsAsync<RaftException>(() => keys.PutAsync("a", "2").AsTask());
         Assert.Equal(RaftErrorCode.NoSpace, refusal.Code);
         Assert.Equal("1", $"{(await keys.GetAsync("a"))?.Value}");
+
+        // The client has sent the write in a batch, and then alone.
         var metrics = (await store.Server.ReadMetricsAsync(CancellationToken.None)).Split('\n');
         Assert.All(
             [
                 "sampan_nospace 1", "sampan_writes_refused{reason=\"regions_disk\"} 1",
                 "sampan_regions_disk_free_ratio 0.04", "sampan_regions_unavailable 0", "sampan_placement_has_leader 1",
-                "sampan_regions_request_failures_total{kind=\"write\",reason=\"no_space\"} 1",
+                "sampan_regions_request_failures_total{kind=\"write\",reason=\"no_space\"} 2",
                 "sampan_regions_requests_total{kind=\"read\"} 1",
                 "sampan_regions_request_duration_seconds_count{kind=\"read\"} 1",
             ],
