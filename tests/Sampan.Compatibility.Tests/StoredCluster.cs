@@ -88,7 +88,8 @@ internal static class StoredCluster
         await ServingAsync(members[^1]);
         using var added = Connect(Added);
         var key = new RangeRequest { Key = ByteString.CopyFromUtf8("new") };
-        return (await CallAsync<RangeRequest, RangeResponse>(added, key)).Count == 1 ? null : "a new member lacks a key";
+        var found = await CallAsync<RangeRequest, RangeResponse>(added, key);
+        return found.Count == 1 ? null : "a new member lacks a key";
     }
 
     private static Process Start(string[] command, int number, string work)

@@ -66,7 +66,8 @@ public sealed class TestStore : IAsyncDisposable
         ];
     }
 
-    internal static ServerOptions From(params (string Name, string Value)[] flags) => ServerOptions.From(Settings.Gather(
+    internal static ServerOptions From(
+        params (string Name, string Value)[] flags) => ServerOptions.From(Settings.Gather(
         flags.ToDictionary(flag => flag.Name, flag => flag.Value, StringComparer.Ordinal),
         new Dictionary<string, string>(StringComparer.Ordinal),
         filePath: null)) with

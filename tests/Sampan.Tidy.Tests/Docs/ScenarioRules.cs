@@ -79,7 +79,7 @@ internal static partial class ScenarioRules
     private static partial Regex TestName();
 
     [GeneratedRegex(
-        @"\[\w*(Fact|Theory)\b[^{};]*\bpublic (async Task|Task|void) (?<method>\w+)\(",
+        @"\[\w*(Fact|Theory)\b[^{};]*\b(public|internal) (async Task|Task|void) (?<method>\w+)\(",
         RegexOptions.CultureInvariant | RegexOptions.ExplicitCapture,
         60_000)]
     private static partial Regex TestMethod();

@@ -51,17 +51,17 @@ public sealed class EarlierDataTests
         var numbers = new CommandSet<Order>(new DefaultJsonTypeInfoResolver()).Command<Advance>("advance");
         var names = new CommandSet<Order>().Command<Advance>("advance");
         var killed = new GuardedReplica<Order>(numbers, new() { Build = 1 });
-        Advance[] steps = [new(Stage.Paid, Wishes.Gift | Wishes.Express), new(Stage.Shipped, Wishes.None)];
+        Advance[] steps = [new(Stage.Paid, Extras.Gift | Extras.Express), new(Stage.Shipped, Extras.None)];
         var results = Array.ConvertAll(steps, killed.Run);
-        Assert.Equal("""{"Stages":[1,2],"Wishes":3,"Counts":{"Paid":1,"Shipped":1}}""", killed.Json);
+        Assert.Equal("""{"Stages":[1,2],"Extras":3,"Counts":{"Paid":1,"Shipped":1}}""", killed.Json);
 
         var upgraded = new GuardedReplica<Order>(names, new GuardRules { Build = 2 }, killed.Record);
         Assert.Equal(results, steps.Select(step => upgraded.Run(numbers.Encode(step))));
         Assert.Equal(["0", "1"], results);
         Assert.Equal((null, TrustActions.SaveState), (upgraded.Machine.Refusal, upgraded.Actions));
-        Assert.StartsWith("""{"Stages":["Paid","Shipped"],"Wishes":"Gift, Express",""", upgraded.Json);
+        Assert.StartsWith("""{"Stages":["Paid","Shipped"],"Extras":"Gift, Express",""", upgraded.Json);
         Assert.Equal(
-            """{"Stage":"Shipped","Wishes":"None"}""",
+            """{"Stage":"Shipped","Extras":"None"}""",
             Encoding.UTF8.GetString(RequestFormat.JsonOf(names.Encode(steps[1])).Span));
 
         // Replicas of both versions do not differ.
@@ -93,7 +93,7 @@ public sealed class EarlierDataTests
     }
 
     [Flags]
-    private enum Wishes
+    private enum Extras
     {
         None = 0,
         Gift = 1,
@@ -116,18 +116,18 @@ public sealed class EarlierDataTests
     {
         public List<Stage> Stages { get; set; } = [];
 
-        public Wishes Wishes { get; set; }
+        public Extras Extras { get; set; }
 
         public Dictionary<Stage, int> Counts { get; set; } = [];
     }
 
-    private sealed record Advance(Stage Stage, Wishes Wishes) : ICommand<Order, Stage>
+    private sealed record Advance(Stage Stage, Extras Extras) : ICommand<Order, Stage>
     {
         public Stage Apply(Order state, CommandContext context)
         {
             var before = state.Stages.LastOrDefault();
             state.Stages.Add(Stage);
-            state.Wishes |= Wishes;
+            state.Extras |= Extras;
             state.Counts[Stage] = state.Counts.GetValueOrDefault(Stage) + 1;
             return before;
         }

@@ -47,44 +47,32 @@ internal sealed partial class CommandApplier
         var payload = command.Payload.Span;
         var kind = QueueCommands.KindOf(payload);
         var reader = ByteReader.OfSpan(payload.IsEmpty ? payload : payload[1..]);
-        if (kind is QueueCommandKind.Move or QueueCommandKind.Deliver)
-        {
-            return kind == QueueCommandKind.Move ? Move(reader, command.TimeTicks) : Deliver(reader, command.TimeTicks);
-        }
-
+        var ticks = command.TimeTicks;
         if (kind is QueueCommandKind.Skip or QueueCommandKind.SkipToClock or QueueCommandKind.BeginAtClock)
         {
-            _gaps.Apply(kind, reader, command.TimeTicks);
+            _gaps.Apply(kind, reader, ticks);
             return [];
         }
 
-        if (kind is QueueCommandKind.Jump or QueueCommandKind.BeginWithJump)
+        return kind switch
         {
-            var ticks = command.TimeTicks;
-            return kind == QueueCommandKind.Jump ? Jump(reader, ticks) : BeginWithJump(reader, ticks);
-        }
+            QueueCommandKind.Move => Move(reader, ticks),
+            QueueCommandKind.Deliver => Deliver(reader, ticks),
+            QueueCommandKind.Jump => Jump(reader, ticks),
+            QueueCommandKind.BeginWithJump => BeginWithJump(reader, ticks),
+            QueueCommandKind.Forget => Forget(reader),
+            QueueCommandKind.BeginAt => BeginAt(reader),
+            QueueCommandKind.Continue => Continue(reader, ticks),
+            QueueCommandKind.Rewrite or QueueCommandKind.Replace => Compact(kind, reader),
+            QueueCommandKind.BeginUpload => Encode(BeginUpload(reader, ticks)),
+            QueueCommandKind.AddPart => Encode(AddPart(reader, ticks)),
+            _ => ApplyParts(kind, reader, ticks, isResultWanted),
+        };
+    }
 
-        if (kind is QueueCommandKind.Forget)
-        {
-            return Forget(reader);
-        }
-
-        if (kind is QueueCommandKind.BeginAt or QueueCommandKind.Continue)
-        {
-            return kind == QueueCommandKind.BeginAt ? BeginAt(reader) : Continue(reader, command.TimeTicks);
-        }
-
-        if (kind is QueueCommandKind.Rewrite or QueueCommandKind.Replace)
-        {
-            return Compact(kind, reader);
-        }
-
-        if (kind is QueueCommandKind.BeginUpload or QueueCommandKind.AddPart)
-        {
-            var ticks = command.TimeTicks;
-            return Encode(kind == QueueCommandKind.AddPart ? AddPart(reader, ticks) : BeginUpload(reader, ticks));
-        }
-
+    // These commands have one part for each of their partitions.
+    private byte[] ApplyParts(QueueCommandKind kind, ByteReader reader, long ticks, bool isResultWanted)
+    {
         var resumes = kind == QueueCommandKind.Resume;
         kind = resumes ? QueueCommandKind.Append : kind;
         if (CountParts(kind, reader) is not { } count)
@@ -103,7 +91,7 @@ internal sealed partial class CommandApplier
         {
             var id = reader.Partition();
             var result = kind == QueueCommandKind.Append
-                ? Append(id, reader.Raw(reader.Int32()), command.TimeTicks, resumes)
+                ? Append(id, reader.Raw(reader.Int32()), ticks, resumes)
                 : Trim(id, reader.Int64(), reader.Flag());
             if (isResultWanted)
             {

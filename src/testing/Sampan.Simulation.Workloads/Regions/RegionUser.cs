@@ -59,7 +59,7 @@ internal sealed class RegionUser(KeyValueStore store, RegionHistory history, Prn
     }
 
     // Returns whether the request succeeded; null if it may have taken effect.
-    private async Task<bool?> TryAsync<TResult>(ValueTask<TResult> request, Action<TResult> succeeded)
+    private static async Task<bool?> TryAsync<TResult>(ValueTask<TResult> request, Action<TResult> succeeded)
     {
         try
         {

@@ -59,7 +59,8 @@ public sealed class LostMessagesTests : IDisposable
             await SendAsync(first, [Dead]);
             await UntilAlarmAsync(first, hasLetters: true);
             QueueMembers.DamageOnlyFile(first);
-            await CommandRun.OfAsync("backup", "save", backup, "--messages=false", "--endpoints", options.ClientUrls[0]);
+            await CommandRun.OfAsync(
+                "backup", "save", backup, "--messages=false", "--endpoints", options.ClientUrls[0]);
         }
 
         options = options with { DataPath = Path.Combine(_folder, "new") };
