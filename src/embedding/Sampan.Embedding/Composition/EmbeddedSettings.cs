@@ -1,5 +1,4 @@
 using System.Net.Sockets;
-using Sampan.Base;
 using Sampan.Model;
 using Sampan.MultiRaft;
 using Sampan.Store;
