@@ -84,14 +84,14 @@ internal sealed class Delivery(
         await calling.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
         // A handler that runs transactions itself can catch their exceptions.
-        var verdict = Call.Uses.Verdict;
-        if (verdict.Refusal is { } reason)
+        var summary = Call.Uses.Summary;
+        if (summary.Refusal is { } reason)
         {
             throw new RejectedMessageException(reason);
         }
 
         await calling.ConfigureAwait(false);
-        if (verdict.HasDoubt)
+        if (summary.HasDoubt)
         {
             throw new InvalidOperationException(
                 $"{handler.Handler.Name} has returned, although a transaction for its message has failed or was not "

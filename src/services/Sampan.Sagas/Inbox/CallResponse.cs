@@ -7,7 +7,7 @@ using Sampan.Plan;
 namespace Sampan.Inbox;
 
 /// <summary>
-/// Keeps the response to a saga in line with the <see cref="InboxVerdict"/>, whatever the endpoint catches or returns.
+/// Keeps the response to a saga in line with the <see cref="InboxSummary"/>, whatever the endpoint catches or returns.
 /// </summary>
 internal sealed class CallResponse
 {
@@ -53,7 +53,7 @@ internal sealed class CallResponse
     private Task CorrectAsync()
     {
         var response = _http.Response;
-        if (_uses.Verdict.Correct(new CallOutcome(ReadResult(), string.Empty)) is not { } outcome)
+        if (_uses.Summary.Correct(new CallOutcome(ReadResult(), string.Empty)) is not { } outcome)
         {
             return Task.CompletedTask;
         }

@@ -20,13 +20,13 @@ internal sealed class InboxUses
     }
 
     /// <summary>What the inboxes have done so far.</summary>
-    public InboxVerdict Verdict
+    public InboxSummary Summary
     {
         get
         {
             lock (_gate)
             {
-                return new InboxVerdict(
+                return new InboxSummary(
                     HasCommit: _uses.Exists(use => use.State == UseState.Done),
                     HasDoubt: _uses.Exists(use => use.State is UseState.Running or UseState.Failed),
                     _refusal?.Reason);

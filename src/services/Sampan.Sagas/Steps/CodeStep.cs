@@ -31,7 +31,7 @@ internal sealed class CodeStep<
             : OutcomeOf(running.Exception?.GetBaseException());
 
         // A step that runs transactions itself can catch their exceptions.
-        if (call.Uses.Verdict.Correct(outcome) is not { } corrected)
+        if (call.Uses.Summary.Correct(outcome) is not { } corrected)
         {
             return outcome;
         }

@@ -158,7 +158,7 @@ internal sealed class HttpStep(
         return status switch
         {
             422 when response.Headers.Contains(RefusalHeader.DisputedName) =>
-                new CallOutcome(CallResult.Disputed, InboxVerdict.Dispute),
+                new CallOutcome(CallResult.Disputed, InboxSummary.Dispute),
             422 when requests.Undo is not null && response.Headers.Contains(EarlierHeaders.Undo) =>
                 new CallOutcome(CallResult.RefusedInPart, reason.Length > 0 ? reason : $"{url} refused"),
             422 => new CallOutcome(CallResult.Refused, reason.Length > 0 ? reason : $"{url} refused")

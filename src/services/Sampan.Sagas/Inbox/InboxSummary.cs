@@ -6,7 +6,7 @@ namespace Sampan.Inbox;
 /// <param name="HasCommit">Whether an inbox has the call as done.</param>
 /// <param name="HasDoubt">Whether a transaction is still running, or has thrown. It may take effect or not.</param>
 /// <param name="Refusal">Why an inbox has refused the call; null if none has.</param>
-internal readonly record struct InboxVerdict(bool HasCommit, bool HasDoubt, string? Refusal)
+internal readonly record struct InboxSummary(bool HasCommit, bool HasDoubt, string? Refusal)
 {
     /// <summary>Explains a refusal of a call that is done.</summary>
     public const string Dispute = "the step refuses a call that its inbox has recorded as done, so its effect is "

@@ -4,7 +4,7 @@ using Sampan.Plan;
 namespace Sampan.Messages.Tests.Inboxes;
 
 /// <summary>Purpose: the answer of the application never contradicts its inboxes.</summary>
-public sealed class VerdictTests
+public sealed class SummaryTests
 {
     // The results are those after a success, a refusal, a refusal in part and an error. A dash keeps the answer.
     [Theory]
@@ -18,10 +18,10 @@ public sealed class VerdictTests
     [InlineData(true, true, "no", "RefusedInPart RefusedInPart RefusedInPart RefusedInPart")]
     public void Each_answer_has_one_outcome(bool hasCommit, bool hasDoubt, string? refusal, string results)
     {
-        var verdict = new InboxVerdict(hasCommit, hasDoubt, refusal);
+        var summary = new InboxSummary(hasCommit, hasDoubt, refusal);
         CallResult[] answers = [CallResult.Done, CallResult.Refused, CallResult.RefusedInPart, CallResult.Unknown];
 
-        var corrected = answers.Select(answer => verdict.Correct(new CallOutcome(answer, string.Empty)));
+        var corrected = answers.Select(answer => summary.Correct(new CallOutcome(answer, string.Empty)));
 
         Assert.Equal(results, string.Join(' ', corrected.Select(outcome => outcome?.Result.ToString() ?? "-")));
     }
