@@ -78,16 +78,13 @@ public sealed class StateEntriesTests : IDisposable
     {
         var options = TestStore.OptionsOf(1, _folder, ("quota-backend-bytes", "1000000"))[0];
         await using var store = await ServerRuns.StartAsync(options);
-        var large = new PutRequest
-        {
-            Key = ByteString.CopyFromUtf8("logs/1"),
-            Value = ByteString.CopyFrom(new byte[300_000]),
-        };
+        var large = new PutRequest { Value = ByteString.CopyFrom(new byte[300_000]) };
         await store.PutAsync("key", "value");
         var refused = await Assert.ThrowsAsync<RpcException>(async () =>
         {
-            while (true)
+            for (var i = 0; i < 1000; i++)
             {
+                large.Key = ByteString.CopyFromUtf8($"logs/{i}");
                 await store.CallAsync<PutRequest, PutResponse>(large);
             }
         });
