@@ -13,7 +13,7 @@ namespace Sampan.Messages.Tests.Inboxes;
 
 /// <summary>Purpose: a saga's step and a message's handler change the key-value store once.</summary>
 [Trait("Level", "Slow")]
-public sealed class KeyInboxTests(SharedQueue queue) : IClassFixture<SharedQueue>, IAsyncLifetime
+public sealed class KeyInboxTests(SharedQueue queue) : IClassFixture<SharedQueue>, IAsyncLifetime, IDisposable
 {
     private readonly string _saga = $"{Guid.CreateVersion7()}";
     private readonly List<TransactionTester> _applications = [];
@@ -39,9 +39,9 @@ public sealed class KeyInboxTests(SharedQueue queue) : IClassFixture<SharedQueue
         {
             await application.DisposeAsync();
         }
-
-        await _client.DisposeAsync();
     }
+
+    public void Dispose() => _client.Dispose();
 
     // The calls are a step (s), a final step (f), a confirmation (c) and an undo (u). After its change, the work
     // refuses (-) or fails (!).
