@@ -62,7 +62,9 @@ public sealed class Transactions<TDatabase>
         return CallAsync(typeof(TService), code, scope => code(scope.Create<TService>(), scope.Create<TOther>()), stop);
     }
 
-    /// <summary>The same for code with a result. The transaction commits whatever the result is.</summary>
+    /// <summary>
+    /// The same for code with a result. The transaction commits unless the result is <see cref="SagaAnswer.Refused"/>.
+    /// </summary>
     /// <exception cref="System.Transactions.TransactionInDoubtException">The commit may have succeeded.</exception>
     public Task<TResult> RunAsync<[DynamicallyAccessedMembers(Constructors)] TService, TResult>(
         Func<TService, Task<TResult>> code, CancellationToken stop = default)
@@ -195,9 +197,29 @@ public sealed class Transactions<TDatabase>
         Type service, Delegate given, Func<AttemptScope, Task<TResult>> code, CancellationToken stop)
     {
         TResult result = default!; // The call returns only after the code has set the result.
-        await CallAsync(service, given, async scope => result = await code(scope).ConfigureAwait(false), stop)
-            .ConfigureAwait(false);
+        SagaRefusedException? rollback = null;
+        try
+        {
+            await CallAsync(service, given, AttemptAsync, stop).ConfigureAwait(false);
+        }
+        catch (SagaRefusedException thrown) when (thrown == rollback)
+        {
+            // The result is the refusal.
+        }
+
         return result;
+
+        async Task AttemptAsync(AttemptScope scope)
+        {
+            result = await code(scope).ConfigureAwait(false);
+
+            // A refusal states that the code has no effect. Code that omits its call compiles, and arrives here.
+            if (result is SagaAnswer { IsDone: false } refusal)
+            {
+                rollback = new SagaRefusedException(refusal.Reason);
+                throw rollback;
+            }
+        }
     }
 
     private async Task CallAsync(Type service, Delegate given, Func<AttemptScope, Task> code, CancellationToken stop)

@@ -178,6 +178,26 @@ public sealed class MistakeTests(Databases databases)
 
     [Theory]
     [OnDatabases(Only = "SqliteContext")]
+    public async Task A_refusal_is_rolled_back_even_if_the_code_has_omitted_its_call(Access access)
+    {
+        await using var app = new TestedBank(await databases.CreateAsync(access));
+        var transactions = app.Tester.Services.GetRequiredService<Transactions<BankContext>>();
+
+        var answer = await transactions.RunAsync(async (Scripted one) =>
+        {
+            await one.AddAsync(-500);
+            await one.SendAsync("paid");
+            return SagaAnswer.Refused("not enough money");
+        });
+
+        Assert.Equal("not enough money", answer.Reason);
+        await app.AssertAsync(100);
+        await Assert.ThrowsAsync<SagaRefusedException>(() => transactions.RunAsync(
+            (Scripted _) => Task.FromException<SagaAnswer>(new SagaRefusedException("thrown"))));
+    }
+
+    [Theory]
+    [OnDatabases(Only = "SqliteContext")]
     public async Task The_context_of_the_caller_is_refused_but_a_separate_one_is_not(Access access)
     {
         await using var app = new TestedBank(await databases.CreateAsync(access));
