@@ -54,6 +54,21 @@ internal sealed class ContextDatabase<TContext> : SqlDatabase
     }
 
     /// <inheritdoc/>
+    public override Action<SqlSession>? WatchCaller(IServiceProvider caller)
+    {
+        try
+        {
+            var entities = new CallerEntities(caller.GetRequiredService<TContext>());
+            return session => entities.RequireUnchanged(((ContextSession)session).Context);
+        }
+        catch (InvalidOperationException)
+        {
+            // The caller has disposed its context, for example, so the code cannot use it either.
+            return null;
+        }
+    }
+
+    /// <inheritdoc/>
     public override bool IsConflict(Exception failure, SqlDialect dialect) =>
         failure is DbUpdateConcurrencyException || base.IsConflict(failure, dialect);
 }

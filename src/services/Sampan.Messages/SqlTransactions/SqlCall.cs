@@ -42,6 +42,9 @@ internal sealed class SqlCall(
     /// <summary>The refusal that the next attempt records instead of running the code.</summary>
     public SagaAnswer? Refusal { get; set; }
 
+    /// <summary>Throws if the code has changed the services of its caller; null if nothing is checked.</summary>
+    public Action<SqlSession>? CheckCaller { get; init; }
+
     /// <summary>Makes an attempt. Returns null if the inbox needs another one, for example for its new table.</summary>
     public async Task<AttemptResult?> TryAsync(CancellationToken stop)
     {
@@ -151,6 +154,7 @@ internal sealed class SqlCall(
     {
         var answer = await work.RunAsync(scope, stop).ConfigureAwait(false)
             ?? throw new InvalidOperationException("The step has returned null instead of a SagaAnswer.");
+        CheckCaller?.Invoke(session);
         if (!answer.IsDone)
         {
             return answer;

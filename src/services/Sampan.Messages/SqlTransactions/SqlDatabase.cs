@@ -26,6 +26,12 @@ internal abstract class SqlDatabase
     /// <summary>Returns the name of this database's service if a scope has changes for it that are not saved.</summary>
     public virtual string? FindUnsaved(IServiceProvider scope) => null;
 
+    /// <summary>
+    /// Notes the state of this database's service in the scope of a caller. Returns a check that throws if that service
+    /// has further changes, which the transaction would not save; null if there is nothing to check.
+    /// </summary>
+    public virtual Action<SqlSession>? WatchCaller(IServiceProvider caller) => null;
+
     /// <summary>Whether an exception means that another transaction came first.</summary>
     public virtual bool IsConflict(Exception failure, SqlDialect dialect) => HasConflict(failure, dialect);
 

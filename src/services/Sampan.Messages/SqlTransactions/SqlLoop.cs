@@ -28,6 +28,8 @@ internal sealed class SqlLoop(IServiceProvider services, SqlDatabase database, S
                 "A TransactionScope is open, but Sampan commits a transaction of its own. Remove that scope.");
         }
 
+        // All attempts share the check, because a failed one leaves its changes in the services of the caller.
+        var checkCaller = WatchCaller(work);
         var scope = new AttemptScope(services, work.Caller);
         await using var ending = scope.ConfigureAwait(false);
         var (name, dialect) = database.Locate(scope.Services, options.Dialect);
@@ -40,8 +42,13 @@ internal sealed class SqlLoop(IServiceProvider services, SqlDatabase database, S
 
         return await RepeatAsync(CreateCall(scope), name, work.Name, stop).ConfigureAwait(false);
 
-        SqlCall CreateCall(AttemptScope? firstScope) => new(services, database, dialect, work, isolation, firstScope);
+        SqlCall CreateCall(AttemptScope? firstScope) =>
+            new(services, database, dialect, work, isolation, firstScope) { CheckCaller = checkCaller };
     }
+
+    // Only a call that the application passes has a claim. A singleton has no scoped services that its code could use.
+    private Action<SqlSession>? WatchCaller(UnitOfWork work) =>
+        work is { Claim: not null, Caller: { } caller } && caller != services ? database.WatchCaller(caller) : null;
 
     private async Task<SagaAnswer> RepeatAsync(SqlCall call, string name, string code, CancellationToken stop)
     {
