@@ -15,14 +15,15 @@ internal static class BackupCommand
         "backup",
         "Backs up and restores a whole cluster.",
         """
-        One file holds the etcd keys and users, the key-value store with its rules, the
-        settings of topics, delayed messages and dead letters. All keys are from one
-        point in time. With `save --messages`, so are all messages and consumer offsets.
+        One file holds the etcd keys and users, the key-value store with its rules, and
+        the topics with their messages and consumer offsets. All keys, messages and
+        offsets are from one point in time.
 
         Examples:
           sampan backup save cluster.backup --endpoints 10.0.0.1:2379
           sampan backup status cluster.backup
-          sampan backup restore cluster.backup --config-file /etc/sampan/sampan.yaml
+          sampan backup restore cluster.backup --config-file /etc/sampan/sampan.yaml \
+            --initial-cluster-token dec-29-1400
         """)
     {
         BackupSaveCommand.Create(), CreateStatus(), SnapshotRestoreCommand.Create(isBackup: true),

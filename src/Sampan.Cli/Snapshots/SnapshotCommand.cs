@@ -22,7 +22,8 @@ internal static class SnapshotCommand
         Examples:
           sampan snapshot save backup.db --endpoints 10.0.0.1:2379
           sampan snapshot status backup.db
-          sampan snapshot restore backup.db --config-file /etc/sampan/sampan.yaml
+          sampan snapshot restore backup.db --config-file /etc/sampan/sampan.yaml \
+            --initial-cluster-token dec-29-1400
         """)
     {
         SnapshotSaveCommand.Create(), CreateStatus(), SnapshotRestoreCommand.Create(),

@@ -80,7 +80,8 @@ internal static class SnapshotRestoreCommand
         $"Restores a {kind} into the data directory of a member of a new cluster.",
         $"""
         Run this command once for each member of the new cluster, with the same FILE and
-        the same cluster options. Then start the members with the same settings. They
+        the same cluster options. Several members need a token that no earlier restore
+        has used. Then start the members with the same settings and that token. They
         form a new cluster, which rejects the members of the old cluster even at the
         same addresses. The data directory must be empty, and is unchanged if the
         command fails.
@@ -90,8 +91,10 @@ internal static class SnapshotRestoreCommand
         Open sagas wait for an operator; see `sampan sagas`.
 
         Examples:
-          sampan {kind} restore {file} --config-file /etc/sampan/sampan.yaml
+          sampan {kind} restore {file} --config-file /etc/sampan/sampan.yaml \
+            --initial-cluster-token dec-29-1400
           sampan {kind} restore {file} --name a --data-dir /var/lib/sampan \
+            --initial-cluster-token dec-29-1400 \
             --initial-advertise-peer-urls http://10.0.0.1:2380 \
             --initial-cluster a=http://10.0.0.1:2380,b=http://10.0.0.2:2380,c=http://10.0.0.3:2380
         """);

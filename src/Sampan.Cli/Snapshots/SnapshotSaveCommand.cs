@@ -97,7 +97,7 @@ internal static class SnapshotSaveCommand
         // The message queue also uses the placement group.
         var warning = await ExistsAsync(client, CatalogAccess.Id.Value)
             ? "The snapshot does not contain the message queue. Back up the queue and the key-value store with "
-                + "`sampan backup save --messages`."
+                + "`sampan backup save`."
             : await ExistsAsync(client, RegionNumber.Placement.Value)
             ? "The snapshot does not contain the key-value store. Back it up with `sampan backup save`."
             : null;
