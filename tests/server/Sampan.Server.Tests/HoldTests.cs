@@ -2,6 +2,7 @@ using System.Text;
 using Sampan.Base;
 using Sampan.Cli.Tests;
 using Sampan.Health;
+using Sampan.Server.Alarms;
 using Sampan.Server.Tests.Health;
 using Sampan.TestClusters;
 using Sampan.TestSupport;
@@ -53,6 +54,26 @@ public sealed class HoldTests : IDisposable
         await member.PutAsync(FeatureTable.HoldKey, Settled[..Settled.IndexOf(",partition", StringComparison.Ordinal)]);
 
         await Poll.UntilAsync(() => member.GetAsync(FeatureTable.HoldKey), hold => hold is Settled);
+    }
+
+    [Fact]
+    public async Task A_member_does_not_undo_a_command_that_ran_after_it_read_the_hold()
+    {
+        await using var member = await new TestStore(TestStore.OptionsOf(1, _folder)[0]).StartAsync();
+        await member.PutAsync("ready", "yes");
+        var keys = new StoreAlarms(StoreAlarms.Keys, member.Server.Host, Timeout.InfiniteTimeSpan, TimeProvider.System);
+
+        await AssertWriteAfterAsync("hold", Settled);
+        await AssertWriteAfterAsync("status", $"{Settled},late");
+        await AssertWriteAfterAsync("finish", expected: null);
+
+        async Task AssertWriteAfterAsync(string step, string? expected)
+        {
+            var (_, revision) = await keys.ReadVersionAsync(FeatureTable.HoldKey, default);
+            await RunAsync(member, step);
+            await keys.WriteIfUnchangedAsync(FeatureTable.HoldKey, $"{Settled},late", revision, default);
+            Assert.Equal(expected, await member.GetAsync(FeatureTable.HoldKey));
+        }
     }
 
     [Fact]

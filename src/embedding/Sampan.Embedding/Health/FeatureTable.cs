@@ -19,9 +19,6 @@ internal sealed class FeatureTable(StoreQuestions questions, Func<CancellationTo
     private readonly Lock _gate = new();
     private readonly Dictionary<(StoreId Member, Feature Feature), bool> _knows = [];
 
-    /// <inheritdoc cref="SampanGroups.ReadHoldAsync"/>
-    public Func<CancellationToken, Task<string?>> ReadHoldAsync { get; } = readHold;
-
     /// <summary>The features that this version adds. A test can set its own before the store starts.</summary>
     public IReadOnlyList<Feature> Added { get; set; } = [];
 
@@ -65,7 +62,7 @@ internal sealed class FeatureTable(StoreQuestions questions, Func<CancellationTo
             return Refuse(RaftErrorCode.Unavailable, "this member does not know the others yet");
         }
 
-        return await ReadHoldAsync(cancellation).ConfigureAwait(false) is { } allowed && !Lists(allowed, feature.Name)
+        return await readHold(cancellation).ConfigureAwait(false) is { } allowed && !Lists(allowed, feature.Name)
             ? Refuse(RaftErrorCode.UnknownCommand, "new formats are held back: run `sampan upgrade finish`")
             : null;
 

@@ -11,6 +11,7 @@ using Sampan.Mvcc;
 using Sampan.Protocol.Etcd;
 using Sampan.Sending;
 using Sampan.Server.Discovery;
+using CompareTarget = Sampan.Protocol.Etcd.Compare.Types.CompareTarget;
 
 namespace Sampan.Server.Alarms;
 
@@ -97,27 +98,32 @@ internal sealed class StoreAlarms : IRevisionObserver, IAlarmStore
     }
 
     /// <inheritdoc/>
-    public async Task<bool> TryWriteAsync(string key, string value, CancellationToken cancellation)
+    public Task<bool> TryWriteAsync(string key, string value, CancellationToken cancellation)
     {
-        using var limit = new CancellationTokenSource(_requestTimeout, _time);
-        using var linked = CancellationTokenSource.CreateLinkedTokenSource(limit.Token, cancellation);
         var (name, text) = (ByteString.CopyFromUtf8(key), ByteString.CopyFromUtf8(value));
         var command = value.Length == 0
             ? EtcdCodec.Encode(EtcdCommandKind.DeleteRange, new DeleteRangeRequest { Key = name }.ToByteArray())
             : EtcdCodec.Encode(EtcdCommandKind.Put, new PutRequest { Key = name, Value = text }.ToByteArray());
-        try
+        return TryProposeAsync(command, cancellation);
+    }
+
+    /// <summary>Returns this store's copy of a key, and the revision of its last change; or null and 0.</summary>
+    public async Task<(string? Value, long Revision)> ReadVersionAsync(string key, CancellationToken cancellation)
+    {
+        using var view = await ReadViewAsync(cancellation).ConfigureAwait(false);
+        return FindVersion(view, key);
+    }
+
+    /// <summary>Tries to write a key, if it still has the revision from <see cref="ReadVersionAsync"/>.</summary>
+    public Task WriteIfUnchangedAsync(string key, string value, long revision, CancellationToken cancellation)
+    {
+        var put = new PutRequest { Key = ByteString.CopyFromUtf8(key), Value = ByteString.CopyFromUtf8(value) };
+        var txn = new TxnRequest
         {
-            var error = await OwnCommands.ProposeAsync(Find(), command, linked.Token).ConfigureAwait(false);
-            return error == EtcdError.None;
-        }
-        catch (RaftException)
-        {
-            return false;
-        }
-        catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
-        {
-            return false;
-        }
+            Compare = { new Compare { Key = put.Key, Target = CompareTarget.Mod, ModRevision = revision } },
+            Success = { new RequestOp { RequestPut = put } },
+        };
+        return TryProposeAsync(EtcdCodec.Encode(EtcdCommandKind.Txn, txn.ToByteArray()), cancellation);
     }
 
     /// <summary>
@@ -133,14 +139,35 @@ internal sealed class StoreAlarms : IRevisionObserver, IAlarmStore
     public static MvccView ViewOf(ReadResult read) => read.View as MvccView ?? throw Missing();
 
     /// <summary>Returns the value of a key as text; null if the key does not exist.</summary>
-    public static string? Find(MvccView view, string key)
+    public static string? Find(MvccView view, string key) => FindVersion(view, key).Value;
+
+    private static (string? Value, long Revision) FindVersion(MvccView view, string key)
     {
         var versions = new List<KeyVersion>();
         view.Range(KeyRange.Of(Encoding.UTF8.GetBytes(key)), view.Revision, limit: 1, versions, out _);
-        return versions.Count == 0 ? null : TextOf(versions[0].Value);
+        return versions.Count == 0 ? (null, 0) : (TextOf(versions[0].Value), versions[0].ModRevision);
     }
 
     private static string TextOf(ReadOnlyMemory<byte> bytes) => Encoding.UTF8.GetString(bytes.Span);
+
+    private async Task<bool> TryProposeAsync(byte[] command, CancellationToken cancellation)
+    {
+        using var limit = new CancellationTokenSource(_requestTimeout, _time);
+        using var linked = CancellationTokenSource.CreateLinkedTokenSource(limit.Token, cancellation);
+        try
+        {
+            var error = await OwnCommands.ProposeAsync(Find(), command, linked.Token).ConfigureAwait(false);
+            return error == EtcdError.None;
+        }
+        catch (RaftException)
+        {
+            return false;
+        }
+        catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
+        {
+            return false;
+        }
+    }
 
     private IRaftGroup Find() => _host.ReplicaOf(EtcdGroup.Id) ?? throw Missing();
 

@@ -45,28 +45,21 @@ internal sealed class UpgradePart(MemberCore member, StoreAlarms keys) : ServerP
     {
         try
         {
-            var hold = await keys.ReadAsync(FeatureTable.HoldKey, stopping).ConfigureAwait(false);
+            var (hold, revision) = await keys.ReadVersionAsync(FeatureTable.HoldKey, stopping).ConfigureAwait(false);
             _isHeld = hold is not null && member.Host.StatusOf(EtcdGroup.Id)?.IsLeader == true;
+
+            // Members of the previous version would hold back formats that this member uses. Each member checks this,
+            // because the leader may be one of them. The hold may have ended since this member's copy was written.
             if (hold is not null && FeatureTable.IsOutdated(hold))
             {
-                await ReplaceOutdatedAsync(stopping).ConfigureAwait(false);
+                await keys.WriteIfUnchangedAsync(FeatureTable.HoldKey, FeatureTable.SettledHold, revision, stopping)
+                    .ConfigureAwait(false);
             }
         }
         catch (RaftException)
         {
             // This member cannot read yet, or the cluster has no leader, so the next call tries again.
             _isHeld = false;
-        }
-    }
-
-    // Members of the previous version would hold back formats that this member uses. Each member checks this, because
-    // the leader may be one of them. Its own copy of the key may lack the end of the hold.
-    private async Task ReplaceOutdatedAsync(CancellationToken stopping)
-    {
-        if (await member.Host.Features.ReadHoldAsync(stopping).ConfigureAwait(false) is { } hold
-            && FeatureTable.IsOutdated(hold))
-        {
-            await keys.TryWriteAsync(FeatureTable.HoldKey, FeatureTable.SettledHold, stopping).ConfigureAwait(false);
         }
     }
 
@@ -77,15 +70,18 @@ internal sealed class UpgradePart(MemberCore member, StoreAlarms keys) : ServerP
         try
         {
             var members = new LocalChannel(EtcdGroup.Id, member.Host).Group.Status.Configuration;
-            if (await features.SuggestHoldAsync(members, stopping).ConfigureAwait(false) is { } allowed
-                && await features.ReadHoldAsync(stopping).ConfigureAwait(false) is null)
+
+            // The hold is read first, so that answers from before its end cannot begin another one.
+            var hold = await keys.ReadAsync(FeatureTable.HoldKey, stopping).ConfigureAwait(false);
+            if (await features.SuggestHoldAsync(members, stopping).ConfigureAwait(false) is { } allowed && hold is null)
             {
-                await keys.TryWriteAsync(FeatureTable.HoldKey, allowed, stopping).ConfigureAwait(false);
+                await keys.WriteIfUnchangedAsync(FeatureTable.HoldKey, allowed, revision: 0, stopping)
+                    .ConfigureAwait(false);
             }
         }
         catch (RaftException)
         {
-            // The cluster has no leader, so the next call tries again.
+            // This member cannot read yet, or the cluster has no leader, so the next call tries again.
         }
     }
 
