@@ -73,6 +73,12 @@
 {{- end }}
 
 {{- with lookup "apps/v1" "StatefulSet" .Release.Namespace (include "sampan.name" .) }}
+  {{- /* No chart records its version, but 0.2 lacks the first annotation, and only 0.3 has the second. */}}
+  {{- if or (not (hasKey (.metadata.annotations | default dict) "sampan/scheme"))
+    (hasKey (.spec.template.metadata.annotations | default dict) "sampan/passwords") }}
+    {{- fail (printf "The StatefulSet %s is from a chart before 0.4, whose members cannot run beside this version; first upgrade to the chart and the image of 0.4, and run `sampan upgrade finish`."
+      .metadata.name) }}
+  {{- end }}
   {{- if and .spec.replicas (not (has (int (sub $.Values.members .spec.replicas)) (list -1 0 1))) }}
     {{- fail (printf "members is %v, but the cluster has %v; change it by one at a time, after `sampan member add` or `remove`."
       $.Values.members .spec.replicas) }}
