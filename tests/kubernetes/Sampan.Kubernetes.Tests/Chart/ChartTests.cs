@@ -115,36 +115,39 @@ public sealed class ChartTests
     });
 
     [KubernetesFact("helm", "namespaces", "kcat", "curl")]
-    public Task The_previous_version_is_upgraded_and_rolled_back() => ChartRelease.RunAsync(async release =>
-    {
-        await release.ApplyAsync(await ExtractPreviousChartAsync(release), Values, "--wait");
-        await WriteDataAsync(release);
+    public Task The_previous_version_is_upgraded_and_rolled_back() => UpgradeAndRollBackAsync(defaults: "0.4");
 
-        // The setting comes from the previous chart, or from the user's values.
-        foreach (var values in (string[])["--reuse-values", $"--set={Values},settings.defaults=0.4"])
+    [KubernetesFact("helm", "namespaces", "kcat", "curl")]
+    public Task The_previous_version_without_defaults_is_upgraded_and_rolled_back() =>
+        UpgradeAndRollBackAsync(defaults: string.Empty);
+
+    [KubernetesFact("helm", "namespaces", "kcat", "curl")]
+    public Task An_older_chart_is_upgraded_only_through_the_previous_one() => ChartRelease.RunAsync(async release =>
+    {
+        // The charts of versions 0.2 and 0.3. No pod of this image runs.
+        foreach (var commit in (string[])["88a0e150", "07c1ce3b"])
         {
-            var refusal = await release.HelmAsync("upgrade", "sampan", _chart, values);
-            Assert.Matches("settings has 'defaults'", refusal.Said);
+            await ApplyAsync(await ExtractChartAsync(release, commit));
+            var refusal = await release.HelmAsync("upgrade", "sampan", _chart, "--reset-values");
+            Assert.Matches("first upgrade to the chart and the image of 0.4", refusal.Said);
+
+            // The next chart needs this while no member is ready.
+            await release.KubectlAsync(
+                """patch statefulset sampan -p {"spec":{"updateStrategy":{"type":"OnDelete","rollingUpdate":null}}}""");
         }
 
-        Assert.Empty(release.Kubelet.Deletions);
-        await release.ApplyAsync(_chart, "settings.defaults=", "--reuse-values", "--wait");
-        await AssertReplacedAsync(hasDefaults: false);
+        await ApplyAsync(await ExtractChartAsync(release, ChartNode.Previous));
 
-        var (code, said) = await release.HelmAsync("rollback", "sampan", "--wait");
-        Assert.True(code == 0, said);
-        await AssertReplacedAsync(hasDefaults: true);
+        // The previous chart has a value of its own for this setting.
+        var reused = await release.HelmAsync("upgrade", "sampan", _chart, "--reuse-values");
+        Assert.Matches("settings has 'defaults'", reused.Said);
+        await ApplyAsync(_chart);
 
-        await release.InstallAsync(Values);
-        await AssertReplacedAsync(hasDefaults: false);
-
-        async Task AssertReplacedAsync(bool hasDefaults)
+        async Task ApplyAsync(string chart)
         {
-            Assert.Equal(["sampan-2 beside 2", "sampan-1 beside 2", "sampan-0 beside 2"], release.Kubelet.Deletions);
-            release.Kubelet.Deletions.Clear();
-            var arguments = await release.KubectlAsync("get pod sampan-0 -o jsonpath={..args}");
-            Assert.Equal(hasDefaults, arguments.Contains("--defaults", StringComparison.Ordinal));
-            await HasDataAsync(release);
+            var (code, said) = await release.HelmAsync(
+                "upgrade", "--install", "sampan", chart, "--set=image.tag=missing", "--no-hooks");
+            Assert.True(code == 0, said);
         }
     });
 
@@ -210,7 +213,7 @@ public sealed class ChartTests
         await WriteDataAsync(release);
         await release.KubectlAsync("create job save --from=cronjob/sampan-backup");
         await release.UntilLoggedAsync("save", ".backup");
-        await release.ExecAsync("sampan backup save - --messages > piped.backup");
+        await release.ExecAsync("sampan backup save - > piped.backup");
         var file = Path.GetFileName(Directory.GetFiles(release.Processes.PathOf("backups"), "*.backup").Single());
         await release.InstallAsync($"{Values},task.args={{backup,status,/var/lib/sampan-backups/{file}}}");
         Assert.Matches("checksum.*correct", release.Kubelet.OutputOf("sampan-task"));
@@ -236,13 +239,54 @@ public sealed class ChartTests
         }
     });
 
-    private static async Task<string> ExtractPreviousChartAsync(ChartRelease release)
+    // With an empty value, the previous chart passes no flag.
+    private static Task UpgradeAndRollBackAsync(string defaults) => ChartRelease.RunAsync(async release =>
     {
-        const string Script = $"git -C \"$0\" archive {ChartNode.Previous} deploy/chart | tar -x; "
-            + $"sed -i 's/^appVersion:.*/appVersion: {ChartNode.Previous}/' deploy/chart/Chart.yaml";
-        var (code, said) = await release.Processes.RunAsync("sh", "-ec", Script, RepositoryRoot.Path);
+        var previous = await ExtractChartAsync(release, ChartNode.Previous);
+        await release.ApplyAsync(previous, $"{Values},settings.defaults={defaults}", "--wait");
+        await WriteDataAsync(release);
+        var load = await ChartLoad.StartAsync(release);
+        await AssertRunsAsync(ChartNode.Previous, defaults);
+
+        var refusal = await release.HelmAsync("upgrade", "sampan", _chart, $"--set={Values},settings.defaults=0.4");
+        Assert.Matches("settings has 'defaults'", refusal.Said);
+        Assert.Empty(release.Kubelet.Deletions);
+        await release.ApplyAsync(_chart, "settings.defaults=", "--reuse-values", "--wait");
+        await AssertReplacedAsync("0.5", string.Empty);
+
+        var (code, said) = await release.HelmAsync("rollback", "sampan", "--wait");
         Assert.True(code == 0, said);
-        return $"{release.Processes.Folder}/deploy/chart";
+        await AssertReplacedAsync(ChartNode.Previous, defaults);
+
+        await release.InstallAsync(Values);
+        await AssertReplacedAsync("0.5", string.Empty);
+        await load.StopAndCheckAsync();
+
+        Task AssertReplacedAsync(string tag, string setting)
+        {
+            Assert.Equal(["sampan-2 beside 2", "sampan-1 beside 2", "sampan-0 beside 2"], release.Kubelet.Deletions);
+            release.Kubelet.Deletions.Clear();
+            return AssertRunsAsync(tag, setting);
+        }
+
+        async Task AssertRunsAsync(string tag, string setting)
+        {
+            var image = await release.KubectlAsync("get pod sampan-0 -o jsonpath={.spec..image}");
+            Assert.Contains($":{tag}", image, StringComparison.Ordinal);
+            var arguments = await release.KubectlAsync("get pod sampan-0 -o jsonpath={..args}");
+            Assert.Equal(setting is not "", arguments.Contains($"--defaults={setting}", StringComparison.Ordinal));
+            await load.UntilMoreAsync();
+            await HasDataAsync(release);
+        }
+    });
+
+    private static async Task<string> ExtractChartAsync(ChartRelease release, string commit)
+    {
+        const string Script = "mkdir $1; git -C \"$0\" archive $1:deploy/chart | tar -x -C $1; "
+            + "sed -i \"s/^appVersion:.*/appVersion: $1/\" $1/Chart.yaml";
+        var (code, said) = await release.Processes.RunAsync("sh", "-ec", Script, RepositoryRoot.Path, commit);
+        Assert.True(code == 0, said);
+        return release.Processes.PathOf(commit);
     }
 
     private static async Task RefusesWrongValuesAsync(ChartRelease release)
