@@ -179,6 +179,19 @@ public sealed class StateGuardTests
     }
 
     [Fact]
+    public void Without_recorded_initial_values_a_renamed_property_does_not_replace_false()
+    {
+        // A machine without a guard writes a snapshot without notes.
+        var earlier = new CommandStateMachine<Of<List<Switch>>>(new());
+        earlier.Install(SnapshotOf(new Switch(Enabled: false)));
+        var snapshot = new MemorySnapshot(earlier);
+        Assert.StartsWith(
+            "The snapshot has RenamedSwitch.Enabled,",
+            Assert.Throws<InvalidDataException>(() => ReportsOf<RenamedSwitch>(snapshot)).Message);
+        Assert.Empty(ReportsOf<Removed>(snapshot));
+    }
+
+    [Fact]
     public void The_refusal_names_the_property_that_has_data()
     {
         var snapshot = SnapshotOf(new LaterCard("ann", Limit: 3) { Number = 1 });
@@ -338,6 +351,10 @@ public sealed class StateGuardTests
     private sealed record Renamed(string Title);
 
     private sealed record Removed;
+
+    private sealed record Switch(bool Enabled = true);
+
+    private sealed record RenamedSwitch(bool IsEnabled = true);
 
     private sealed record Extended(string Name, string Unit = "kg");
 

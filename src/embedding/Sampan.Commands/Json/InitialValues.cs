@@ -102,6 +102,9 @@ internal sealed class InitialValues
         return _rows.Contains(IdOf(name, Declared)) ? _rows.Contains(IdOf(name, value)) : null;
     }
 
+    /// <summary>Whether the initial value of a property was recorded.</summary>
+    public bool IsRecorded(JsonTypeInfo? owner, string name) => IsInitial(owner, name, Null) is not null;
+
     private static string KeyOf(JsonTypeInfo owner, string name) => $"{owner.Type.Name}\0{name}";
 
     private static ulong IdOf(string key, ulong value) => Hash64.Join(Hash64.Of(key), value);

@@ -26,8 +26,9 @@ internal sealed class JsonScan
     public (string Name, string? Added)? Unknown { get; private set; }
 
     /// <summary>
-    /// The first unknown property that has another value than its initial one; null if there is none. If the initial
-    /// value was not recorded, null, 0, false and empty values count as initial. Empty values also do if it is null.
+    /// The first unknown property that has another value than its initial one; null if there is none. Empty values
+    /// count as initial if the initial value is null. If it was not recorded, null, 0, false and empty values count as
+    /// initial, unless the object also lacks a property, whose initial value could replace them.
     /// </summary>
     public string? UnknownData { get; private set; }
 
@@ -216,6 +217,7 @@ internal sealed class JsonScan
     private void VisitProperties(ref Utf8JsonReader reader, JsonColumn column, ulong place)
     {
         var (number, next, written, unknown) = (++_objects, 0, 0, default(string));
+        string? unrecorded = null;
         var discriminator = column.Info?.PolymorphismOptions?.TypeDiscriminatorPropertyName;
         while (reader.Read() && reader.TokenType == JsonTokenType.PropertyName)
         {
@@ -246,9 +248,19 @@ internal sealed class JsonScan
             }
 
             unknown ??= name;
+            if (name is not null && Initial?.IsRecorded(column.Info, name) == false)
+            {
+                unrecorded ??= name;
+            }
         }
 
-        LacksProperty |= written < column.AlwaysWritten;
+        var lacksProperty = written < column.AlwaysWritten;
+        LacksProperty |= lacksProperty;
+        if (lacksProperty && unrecorded is not null)
+        {
+            UnknownData ??= DescribeUnknown(column, unrecorded);
+        }
+
         if (unknown is not null && Unknown?.Added is null)
         {
             NoteUnknown(column, unknown, number);
