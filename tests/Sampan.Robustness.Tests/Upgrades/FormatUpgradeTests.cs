@@ -5,6 +5,7 @@ using Sampan.MultiRaft.Abstractions;
 using Sampan.Protocol.Etcd;
 using Sampan.Robustness.Tests.Transactions;
 using Sampan.TestClusters;
+using Sampan.TestSupport;
 using static Sampan.KeyWrite;
 
 namespace Sampan.Robustness.Tests.Upgrades;
@@ -41,6 +42,8 @@ public sealed class FormatUpgradeTests
         }
 
         var old = cluster.Members[1];
+        old.MoreFlags = ["--listen-kafka-address", $"{old.KafkaAddress},second=127.0.0.1:{Ports.Take(1)[0]}"];
+        await last.DeployAsync(cluster, 1);
         var formats = (await last.RunAsync(old, "upgrade", "status")).Split('\n').Skip(1);
         Assert.Equal(16, formats.Count(line => line.EndsWith(": allowed", StringComparison.Ordinal)));
 
@@ -49,14 +52,14 @@ public sealed class FormatUpgradeTests
         await last.RunAsync(old, "topics", "delete", "large");
         await last.RunAsync(old, "topics", "create", Topic, "--partitions", "1");
         await TransferAsync(old);
+        Assert.Equal("paid", Consume(old));
         await last.RunAsync(old, "rule", "set", "zoe", "--keep-together", "1");
 
         await last.DeployAsync(cluster, 0);
         using var client = ClientOf(cluster.Members[0]);
         await cluster.UntilAsync("the rolled-back member has the transfer", async () =>
             $"{(await client.KeyValues().GetAsync("zoe", ReadConsistency.Local))?.Value}" is "10");
-        await cluster.UntilAsync("the message of the transfer is stored", async () =>
-            (await last.RunAsync(old, "topics", "read", Topic)).Contains("paid", StringComparison.Ordinal));
+        Assert.Matches("paid", await last.RunAsync(cluster.Members[0], "topics", "read", Topic));
     }
 
     [ReleaseTheory]
@@ -151,6 +154,20 @@ public sealed class FormatUpgradeTests
         var offset = await ProduceAsync(member);
         Assert.InRange(offset, lastOffset + 1, long.MaxValue);
         return offset;
+    }
+
+    private static string? Consume(MemberProcess member)
+    {
+        var settings = new ConsumerConfig
+        {
+            BootstrapServers = member.KafkaAddress,
+            GroupId = "receipts",
+            GroupProtocol = GroupProtocol.Consumer,
+            AutoOffsetReset = AutoOffsetReset.Earliest,
+        };
+        using var consumer = new ConsumerBuilder<string, string>(settings).SetLogHandler((_, _) => { }).Build();
+        consumer.Subscribe(Topic);
+        return consumer.Consume(TimeSpan.FromMinutes(3))?.Message.Value;
     }
 
     private static async Task<long> ProduceAsync(MemberProcess member)

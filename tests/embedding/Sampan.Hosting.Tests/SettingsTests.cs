@@ -77,6 +77,7 @@ public sealed class SettingsTests
 
     [Theory]
     [InlineData("""{ "ElectionTimout": "1s" }""", "Sampan:ElectionTimout is not a setting; the settings are Cluster,")]
+    [InlineData("""{ "Defaults": "0.4" }""", "Sampan:Defaults is not a setting; the settings are Cluster,")]
     [InlineData("""{ "ElectionTimeout": 5 }""", "Sampan:ElectionTimeout is \"5\"; it must be a duration like 500ms")]
     [InlineData("""{ "GroupsMax": "many" }""", "Sampan:GroupsMax is \"many\"; it must be a number of groups.")]
     [InlineData("""{ "Store": "two" }""", "Sampan:Store is \"two\"; it must be the number of a store.")]

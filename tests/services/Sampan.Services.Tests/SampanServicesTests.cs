@@ -188,6 +188,7 @@ public sealed class SampanServicesTests(SharedClusters clusters) : IClassFixture
     [InlineData("DrainTime", "-00:00:01", "DrainTime is \"-00:00:01\"; it must be at least 0.")]
     [InlineData("Endpoints", "ftp://a", "Endpoints:0 is \"ftp://a\"; it must be an address like http://10.0.0.1:2379.")]
     [InlineData("Endpoint", "http://a", "SampanServices:Endpoint is unknown; the settings are Endpoints, Root, ")]
+    [InlineData("Defaults", "0.4", "SampanServices:Defaults is unknown; the settings are Endpoints, Root, ")]
     public void A_wrong_setting_is_refused(string name, string value, string reason)
     {
         var builder = WebApplication.CreateSlimBuilder([$"--SampanServices:{name}={value}"]);

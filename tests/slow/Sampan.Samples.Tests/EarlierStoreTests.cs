@@ -64,6 +64,7 @@ public sealed class EarlierStoreTests : IDisposable
             foreach (var leader in stores)
             {
                 await AskAsync(leader, "lead");
+                await AskAsync(leader, $"once {id}");
                 var state = await AskAsync(leader, "add 100");
                 Assert.All(
                     await Task.WhenAll(stores.Select(store => AskAsync(store, "show"))),
@@ -71,9 +72,22 @@ public sealed class EarlierStoreTests : IDisposable
             }
         }
 
-        var commands = restarts.Length * (1000 + (100 * stores.Length));
+        // Each of the three IDs has taken effect once.
+        var commands = (restarts.Length * (1000 + (100 * stores.Length))) + 3;
         Assert.StartsWith($"= {commands} ", await AskAsync(stores[0], "show"), StringComparison.Ordinal);
         Assert.All(_started, store => Assert.DoesNotContain("group 1: ", store.Output, StringComparison.Ordinal));
+
+        // Each version replays the log that the other one has left in a crash.
+        foreach (var project in (string[])[_source, old])
+        {
+            var state = await AskAsync(stores[0], "add 1000");
+            Array.ForEach(stores, store => store.Signal("KILL"));
+            await Task.WhenAll(stores.Select(store => store.EndAsync()));
+            stores = [.. Enumerable.Range(1, 3).Select(id => Start(project, id, addresses))];
+            Assert.All(
+                await Task.WhenAll(stores.Select(store => AskAsync(store, "once 1"))),
+                replayed => Assert.Equal(state, replayed));
+        }
     }
 
     public void Dispose()

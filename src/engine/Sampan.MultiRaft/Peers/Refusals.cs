@@ -106,9 +106,11 @@ internal static class Refusals
         $"store {store} already runs and answers store {by}, so one of its two processes has a copy of the data "
         + "directory. A copy would corrupt the cluster: create a second cluster from a backup";
 
-    private static string Versions(Handshake store) => store.ProtocolMin == store.Protocol
-        ? $"version {store.Protocol}"
-        : $"versions {store.ProtocolMin} to {store.Protocol}";
+    // The oldest hello has no lowest version, so that field means nothing for a store that is too old.
+    private static string Versions(Handshake store) =>
+        store.ProtocolMin == store.Protocol || store.Protocol < Handshake.OldestProtocol
+            ? $"version {store.Protocol}"
+            : $"versions {store.ProtocolMin} to {store.Protocol}";
 
     /// <summary>Newer handshakes of the same store are waiting.</summary>
     public static string Superseded(StoreId store) =>
