@@ -64,12 +64,11 @@ public sealed class LostMajorityTests
             cluster.Members[back].Start();
             await cluster.UntilAsync(
                 $"m{back} stops", () => Task.FromResult(cluster.Members[back].ExitCode is not null));
-            Assert.Equal(1, cluster.Members[back].ExitCode);
             // A member with an empty directory may have been accepted as a peer before it tries to bootstrap the group.
-            // Then it must not be allowed to do that.
-            var reason = back == away ? "belongs to the majority that `recover` excluded; empty" : "`recover`";
-            Assert.Contains(
-                cluster.Members[back].Said.TakeLast(5), line => line.Contains(reason, StringComparison.Ordinal));
+            // Then it must not be allowed to do that. The exit code 3 keeps systemd from restarting a member.
+            var said = string.Join('\n', cluster.Members[back].Said.TakeLast(5));
+            Assert.True(cluster.Members[back].ExitCode == 3, said);
+            Assert.Contains("recover`", said, StringComparison.Ordinal);
         }
 
         await WriteAsync(cluster, writers, 500);

@@ -4,13 +4,17 @@ using Sampan.Records;
 
 namespace Sampan.Earlier;
 
-/// <summary>Reads the results that have only a hash of the exact JSON of their input.</summary>
+/// <summary>
+/// The hash of the exact JSON of an input. Stored results can have only this hash, and version 0.4 cannot read a result
+/// without it.
+/// </summary>
 internal static class EarlierInputs
 {
-    /// <summary>Whether a saga had this input. Applications and the cluster escape different characters.</summary>
-    public static bool Matches(EndedSaga ended, JsonElement input)
-    {
-        var hash = SHA256.HashData(JsonSerializer.SerializeToUtf8Bytes(input, SagaJson.Readable.JsonElement));
-        return string.Equals(ended.Input, Convert.ToHexStringLower(hash.AsSpan(0, 8)), StringComparison.Ordinal);
-    }
+    /// <summary>Returns the hash. Applications and the cluster escape different characters.</summary>
+    public static string HashOf(JsonElement input) => Convert.ToHexStringLower(
+        SHA256.HashData(JsonSerializer.SerializeToUtf8Bytes(input, SagaJson.Readable.JsonElement)).AsSpan(0, 8));
+
+    /// <summary>Whether a saga had this input.</summary>
+    public static bool Matches(EndedSaga ended, JsonElement input) =>
+        string.Equals(ended.Input, HashOf(input), StringComparison.Ordinal);
 }

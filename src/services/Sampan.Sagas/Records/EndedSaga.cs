@@ -1,5 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using Sampan.Earlier;
 
 namespace Sampan.Records;
 
@@ -22,8 +23,8 @@ internal sealed record EndedSaga
     /// <summary>What an operator last requested.</summary>
     public SagaRequest? Operator { get; init; }
 
-    /// <summary>The hash in a result without <see cref="Values"/>; see <see cref="Earlier.EarlierInputs"/>.</summary>
-    public string? Input { get; init; }
+    /// <summary>The hash of <see cref="EarlierInputs"/>. It counts only without <see cref="Values"/>.</summary>
+    public string Input { get; init; } = string.Empty;
 
     /// <summary>The hash of <see cref="InputValues"/>, so that an ID is not used for another request.</summary>
     public string? Values { get; init; }
@@ -54,6 +55,7 @@ internal sealed record EndedSaga
         State = record.State,
         Reason = record.Reason,
         Operator = record.Operator,
+        Input = EarlierInputs.HashOf(record.Input),
         Values = InputValues.HashOf(identity),
         Tenant = record.Tenant,
         Id = record.Id,

@@ -41,6 +41,8 @@ public sealed class RecoveryStateTests
             "store 2 has recovery generation 0, store 1 has 1: it belongs to the majority that `recover` excluded",
             _one.Ask(_two).Reason,
             StringComparison.Ordinal);
+        TroubleshootingPage.Explains(
+            "belongs to the majority that", "see [The majority is lost for good]", _one.Ask(_two).Reason);
         Assert.Contains(
             "store 1 has recovery generation 1, store 2 only 0: store 2 belongs to the majority that",
             _two.Ask(_one).Reason,

@@ -89,5 +89,17 @@ public sealed class StoredSagaTests
         Assert.False(EarlierInputs.Matches(ended, JsonElement.Parse("1")));
     }
 
+    /// <summary>Version 0.4 takes a result without this member for damage.</summary>
+    [Fact]
+    public void A_new_result_has_the_hash_of_its_text()
+    {
+        var input = JsonElement.Parse("""{"name":"张三 & <Jörg>","amount":1.50}""");
+        var record = new SagaRecord { Uuid = "0198", Steps = [new() { Name = "pay" }], Input = input };
+        Assert.Contains(
+            "\"input\":\"cb3eaae23105dedd\"",
+            JsonSerializer.Serialize(EndedSaga.Of(record, input, now: default), SagaJson.Readable.EndedSaga),
+            StringComparison.Ordinal);
+    }
+
     private static EtcdKeyValue KeyOf(string value) => new(new KeyValue { Value = ByteString.CopyFromUtf8(value) });
 }
