@@ -20,8 +20,11 @@ public sealed class OutboxTests(Databases databases, SharedQueue queue) : IClass
         var bank = await databases.CreateAsync(access);
         await using var first = await StartAsync(queue, services => AddDatabase(services, bank));
         await using var second = await StartAsync(queue, services => AddDatabase(services, bank));
-        var committed = new List<int>();
-        await Parallel.ForAsync(0, 60, new ParallelOptions { MaxDegreeOfParallelism = 6 }, async (number, _) =>
+
+        // If the first transaction with a key rolls back, InnoDB can abort those that wait for the key's new row.
+        await TransactAsync(first, bank, 0, () => true);
+        List<int> committed = [0];
+        await Parallel.ForAsync(1, 60, new ParallelOptions { MaxDegreeOfParallelism = 6 }, async (number, _) =>
             await TransactAsync(number % 2 == 0 ? first : second, bank, number, () =>
             {
                 // The transaction holds its key, so no other one with a message commits before it.
