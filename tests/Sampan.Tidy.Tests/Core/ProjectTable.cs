@@ -185,7 +185,7 @@ internal static class ProjectTable
         new("EtcdClient", ProjectKind.Async, ["Base", "Io", "Protocol"], FirstEventId: 12000)
         {
             Namespace = Embedded,
-            Packages = [Protobuf, "Grpc.Net.Client", Logging],
+            Packages = [Protobuf, "Grpc.Net.Client", "Microsoft.Extensions.Configuration.Abstractions", Logging],
             MayLock = true,
             MayInject = true,
         },
