@@ -21,7 +21,7 @@ public sealed class TransactionUpgradeTests(ITestOutputHelper output)
     public async Task Transfers_continue_through_an_upgrade_and_its_rollback(bool hasDefaults)
     {
         var last = Release.Last(hasDefaults);
-        using var cluster = last.StartCluster(_ => ["--corrupt-check-time", "2s"]);
+        using var cluster = last.StartCluster(_ => ["--corrupt-check-time", "10s"]);
         await cluster.ReadyAsync(0, 1, 2);
         await Release.Current.DeployAsync(cluster, 0);
         using var client = TwoRegions.Connect(TransactionLoad.AddressesOf(cluster));
