@@ -20,7 +20,8 @@ public static class SampanJobStoreExtensions
 {
     /// <summary>
     /// Keeps jobs and triggers in the cluster. All instances of the program share them: each scheduled run executes on
-    /// one instance. The health check <c>jobs</c> reports when no job can start. Call <c>AddEtcdClient</c> too.
+    /// one instance, and a stop of the host waits for it. The health check <c>jobs</c> reports when no job can start.
+    /// Call <c>AddEtcdClient</c> too.
     /// </summary>
     /// <example>
     /// <code>
@@ -44,6 +45,7 @@ public static class SampanJobStoreExtensions
         // Without an ID of its own, an instance gets one from its computer's name and the time.
         quartz.ConfigureScheduler(scheduler => scheduler.GenerateInstanceId |= string.Equals(
             scheduler.InstanceId, QuartzSchedulerOptions.DefaultInstanceId, StringComparison.Ordinal));
+        SetDefault<QuartzHostedServiceOptions>(quartz, (hosted, _) => hosted.WaitForJobsToComplete = true);
         var start = new SchedulerStart();
         quartz.AddPlugin(_ => start);
         quartz.Services.Replace(FactoryOf(quartz.SchedulerName, start));
@@ -68,6 +70,15 @@ public static class SampanJobStoreExtensions
             check.Observe(store);
             return new TenantJobStore(store, services);
         });
+    }
+
+    // Options are configured in the order of their registrations, so every setting of the application follows this one.
+    private static void SetDefault<T>(IQuartzBuilder quartz, Action<T, IServiceProvider> configure)
+        where T : class
+    {
+        var name = quartz.SchedulerName ?? Options.DefaultName;
+        quartz.Services.Insert(0, ServiceDescriptor.Singleton<IConfigureOptions<T>>(
+            provider => new ConfigureNamedOptions<T>(name, options => configure(options, provider))));
     }
 
     private static void AddTenants(IQuartzBuilder quartz)

@@ -16,6 +16,9 @@ internal sealed class JobPaths(string root, string scheduler)
     // No escaped name ends like this. Below the scheduler's own prefix, each instance would keep the history in memory.
     private const string HistorySuffix = "%history";
 
+    /// <summary>The name under which the scheduler is stored.</summary>
+    public string Scheduler => scheduler;
+
     /// <summary>The beginning of all keys.</summary>
     public string Prefix { get; } = $"{PrefixOfAll(root)}{Escape(scheduler)}/";
 

@@ -32,6 +32,7 @@ internal sealed partial class EtcdJobStore : IJobStore, IDisposable
     private readonly WakeUp _wakeUp;
     private readonly JobEndings _endings;
     private readonly JobHistory _history;
+    private readonly RunReports _reports;
     private readonly CancellationTokenSource _stop = new();
     private readonly BackgroundLoops _loops;
 
@@ -50,7 +51,9 @@ internal sealed partial class EtcdJobStore : IJobStore, IDisposable
         var logger = scheduler.Logger;
         _jobs = new JobDatabase(connection, new JobPaths(connection.Root, scheduler.Name), scheduler.Json);
         _history = new JobHistory(connection, _jobs.Paths, scheduler.Time, logger);
-        _node = new JobNode(_jobs, session, _running, _history, _time, scheduler);
+        var alarms = options.RaiseAlarms ? new JobAlarms(connection, logger) : null;
+        _reports = new RunReports(_jobs, _history, alarms, connection.Meter);
+        _node = new JobNode(_jobs, session, _running, _reports, _time, scheduler);
         _misfires = new Misfires(options.MisfireThreshold, _time);
         _shares = new TriggerShares(options.TakeOverDelay);
         _plans = new FiringPlans(
