@@ -330,7 +330,7 @@ internal static class ProjectTable
                 "Store", "Transport", "Etcd", "Etcd.Machine", "Etcd.Runtime", "Grpc", "Protocol", "Engine", "Io",
                 "Raft", "MultiRaft", "Storage", "MultiRaft.Abstractions", "Model", "Base", "Discovery.Server", "Mvcc",
                 "Commands", "Embedding", "Alarms", "KeyValues", "Placement", "Regions", "Answers", "Wire",
-                "Queue.Catalog", "Queue.Machine", "Queue", "Operations",
+                "Queue.Catalog", "Queue.Machine", "Queue", "Operations", "EtcdClient",
             ],
             FirstEventId: 8000)
         {
