@@ -37,6 +37,9 @@ internal sealed class JobPaths(string root, string scheduler)
     /// <summary>The key of a page of the history.</summary>
     public string OfHistory(byte page) => $"{Prefix[..^1]}{HistorySuffix}/{page:x2}";
 
+    /// <summary>The key that records which name a service has chosen for its default scheduler.</summary>
+    public string OfChoice => $"{Prefix[..^1]}{HistorySuffix}/default";
+
     /// <summary>The key of a job.</summary>
     public string Of(JobKey job) => $"{Prefix}{Jobs}/{Escape(job.Group)}/{Escape(job.Name)}";
 

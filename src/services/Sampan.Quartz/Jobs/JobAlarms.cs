@@ -10,7 +10,7 @@ namespace Sampan.Jobs;
 /// Raises an alarm when a run of a job has failed or is lost, and ends it after the next success, on any instance. One
 /// object serves one scheduler.
 /// </summary>
-internal sealed class JobAlarms(EtcdConnection cluster, ILogger logger) : IJobListener
+internal sealed class JobAlarms(EtcdConnection cluster, SchedulerStart start, ILogger logger) : IJobListener
 {
     // A job that runs once never succeeds later, so its item stays until an operator ends the alarm.
     private const int ItemsMax = 200;
@@ -26,7 +26,7 @@ internal sealed class JobAlarms(EtcdConnection cluster, ILogger logger) : IJobLi
         JobExecutionException? jobException,
         CancellationToken cancellationToken = default)
     {
-        var name = NameOf(context.Scheduler.SchedulerName);
+        var name = NameOf(start.StoredName);
         var job = ItemOf(
             context.JobDetail.Key,
             TenantStamps.Read(context.Trigger, context.JobDetail),

@@ -150,7 +150,7 @@ internal sealed class JobNode(
             {
                 await JoinAsync(stop).ConfigureAwait(false);
                 await RecoverAsync(stop).ConfigureAwait(false);
-                jobs.Read(Declarations.Describe);
+                jobs.Read(Declarations.LogUndeclared);
                 SetFailure(null);
                 delay.Reset();
                 await _work.WaitAsync(stop).ConfigureAwait(false);
