@@ -45,7 +45,7 @@ public sealed class TransactionUpgradeTests(ITestOutputHelper output)
             var copies = await Task.WhenAll(cluster.Members.Select(ReadReplicasAsync));
             return copies.Distinct(StringComparer.Ordinal).Count() == 1;
         });
-        Assert.DoesNotContain("differ", (await cluster.RunAsync("status")).Said, StringComparison.Ordinal);
+        Assert.DoesNotMatch(@"\bdiffers?\b", (await cluster.RunAsync("status")).Said);
         output.WriteLine($"{load}");
     }
 
