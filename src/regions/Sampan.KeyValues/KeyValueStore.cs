@@ -60,6 +60,9 @@ public sealed class KeyValueStore
     /// <summary>The transaction whose function is the caller.</summary>
     internal AsyncLocal<KeyTransaction?> Running { get; } = new();
 
+    /// <summary>Names the topics of messages.</summary>
+    internal Base.NameScope Scope { get; init; } = Base.NameScope.Default;
+
     /// <summary>The clock of this client.</summary>
     internal TimeProvider Time => _writes.Time;
 
@@ -365,7 +368,7 @@ public sealed class KeyValueStore
         var writes = new WriteOperation[operations.Count];
         for (var i = 0; i < writes.Length; i++)
         {
-            writes[i] = operations[i].Operation;
+            writes[i] = operations[i].OperationIn(Scope);
         }
 
         return ExecuteAsync(writes, isOfLock: false, cancellation);

@@ -35,17 +35,19 @@ public static class SampanStepExtensions
     /// <param name="services">The services of the application.</param>
     /// <param name="store">Returns the store. It is called once.</param>
     /// <param name="inboxPrefix">
-    /// The beginning of the inbox's keys. Two services that get the same calls need different prefixes.
+    /// The beginning of the inbox's keys. Services that state the same prefix share an inbox. By default, each service
+    /// has its own records below <c>sampan-inbox/</c>.
     /// </param>
     /// <param name="inboxRetention">How long the inbox remembers a call: from 30 days, the default, to 3,650.</param>
     public static IServiceCollection AddTransactions(
         this IServiceCollection services,
         Func<IServiceProvider, KeyValueStore> store,
-        string inboxPrefix = "sampan-inbox/",
+        string? inboxPrefix = null,
         TimeSpan? inboxRetention = null)
     {
         ArgumentNullException.ThrowIfNull(store);
-        ArgumentException.ThrowIfNullOrEmpty(inboxPrefix);
+        var prefix = inboxPrefix ?? Base.NameScope.Inbox;
+        ArgumentException.ThrowIfNullOrEmpty(prefix, nameof(inboxPrefix));
         var retention = KeyInbox.CheckRetention(inboxRetention ?? KeyInbox.KeepMin, nameof(inboxRetention));
         return TransactionalClasses
             .AddLoop<KeyTransaction>(services, provider => new KeyLoop(
@@ -54,7 +56,7 @@ public static class SampanStepExtensions
                 inboxPrefix,
                 retention))
             .AddKeyedSingleton(typeof(KeyTransaction), (provider, _) => store(provider))
-            .AddSingleton(provider => new KeyOrders(provider, inboxPrefix))
+            .AddSingleton(provider => new KeyOrders(provider, prefix))
             .AddHostedService(provider => provider.GetRequiredService<KeyOrders>())
             .AddScoped<KeyLoop.Slot>()
             .AddScoped(scope => scope.GetRequiredService<KeyLoop.Slot>().Keys ?? throw new InvalidOperationException(

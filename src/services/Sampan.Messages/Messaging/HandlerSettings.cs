@@ -15,6 +15,9 @@ internal sealed record HandlerSettings(string Topic)
 
     public string? Group { get; init; }
 
+    /// <summary>Whether the group has the name of the service, because the application states none.</summary>
+    public bool IsGroupDerived { get; init; }
+
     public bool IsInOrder { get; init; }
 
     public IReadOnlyList<TimeSpan>? ChosenDelays { get; init; }
@@ -59,19 +62,19 @@ internal sealed record HandlerSettings(string Topic)
     /// Returns the settings with their consumer group, and with those that the topic's other handlers in that group
     /// have chosen. Throws if the handlers cannot work.
     /// </summary>
-    /// <param name="service">The name of the service, if it has one.</param>
+    /// <param name="scope">Names the topic and the group.</param>
     /// <param name="all">The settings of all handlers of the application, including these.</param>
-    /// <param name="prefix">The beginning of the names of the topic and the group.</param>
-    public HandlerSettings Complete(string? service, IEnumerable<HandlerSettings> all, string prefix)
+    public HandlerSettings Complete(Base.NameScope scope, IEnumerable<HandlerSettings> all)
     {
-        var group = Group ?? service ?? throw new InvalidOperationException(
+        var group = scope.GroupOf(Group) ?? throw new InvalidOperationException(
             $"The handler of \"{Topic}\" has no consumer group: call AddSampanServices, or add .Group(\"NAME\").");
         var shared = all.Where(other => string.Equals(other.Topic, Topic, StringComparison.Ordinal)
-            && string.Equals(other.Group ?? service, group, StringComparison.Ordinal)).ToList();
+            && string.Equals(scope.GroupOf(other.Group), group, StringComparison.Ordinal)).ToList();
         var complete = this with
         {
-            Topic = prefix + Topic,
-            Group = prefix + group,
+            Topic = scope.TopicOf(Topic),
+            Group = group,
+            IsGroupDerived = Group is null,
             IsInOrder = shared.Exists(one => one.IsInOrder),
             ChosenDelays = Agree("RetryAfter", one => one.ChosenDelays, delays => string.Join(' ', delays ?? [])),
             ChosenConcurrency = Agree(nameof(Concurrency), one => one.ChosenConcurrency, calls => $"{calls}"),

@@ -27,7 +27,6 @@ internal sealed class QueueClient : IDisposable
         var addresses = provider.GetService<IConfiguration>()?.GetSection(KafkaSettings.Addresses).AsEnumerable() ?? [];
         (_cluster, _addresses) = (cluster, [.. addresses.Select(setting => setting.Value).OfType<string>()]);
         var format = provider.GetRequiredService<MessageFormat>();
-        Prefix = format.Prefix;
         Json = format.Json;
         _changes = [.. provider.GetServices<ProducerChange>().Select(change => change.Apply)];
         (Tenants, Stalls) = (provider.GetRequiredService<CurrentTenant>(), provider.GetRequiredService<Stalls>());
@@ -51,9 +50,6 @@ internal sealed class QueueClient : IDisposable
             Log.OutdatedLibrary(Logger, Library.VersionString);
         }
     }
-
-    /// <inheritdoc cref="MessageFormat.Prefix"/>
-    public string Prefix { get; }
 
     /// <summary>The largest batch that the sender is configured for.</summary>
     public int MessageBytesMax { get; private set; }
