@@ -78,12 +78,14 @@ public static class SampanSagaExtensions
     }
 
     /// <summary>
-    /// Makes endpoints work for the tenant of the saga that calls them. The tenant is read from a header, so allow only
-    /// your own services to call these endpoints.
+    /// Makes endpoints work for the tenant of the saga that calls them. The tenant is read from a header, so the
+    /// application starts only if the endpoints have an authorization policy or <c>AllowAnonymous</c>.
     /// </summary>
     public static TBuilder WithSagaTenant<TBuilder>(this TBuilder endpoints)
         where TBuilder : IEndpointConventionBuilder
     {
+        AccessDecision.Require(endpoints, nameof(WithSagaTenant), "choose its tenant");
+
         // Parameters and controllers are created before a filter runs, and their constructors can read the tenant.
         endpoints.Add(endpoint =>
         {

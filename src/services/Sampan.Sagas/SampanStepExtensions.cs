@@ -3,6 +3,7 @@ using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.DependencyInjection;
 using Sampan.Inbox;
+using Sampan.Steps;
 using Sampan.Transactional;
 
 namespace Sampan;
@@ -15,6 +16,10 @@ public static class SampanStepExtensions
     /// <see cref="TransactionalAttribute{TDatabase}"/>. The inbox runs each call once, skips the undo of a step that
     /// has not run, and refuses a step that arrives after its undo.
     /// </summary>
+    /// <remarks>
+    /// The application starts only if the endpoint has <c>RequireAuthorization</c> or <c>AllowAnonymous</c>. Its route
+    /// group, an attribute of the class or a fallback policy can decide this too.
+    /// </remarks>
     /// <typeparam name="T">
     /// The type that the JSON body is read as. A body that lacks a member gets status 400.
     /// </typeparam>
@@ -25,7 +30,9 @@ public static class SampanStepExtensions
         where TStep : ISagaStep<T>
     {
         ArgumentNullException.ThrowIfNull(endpoints);
-        return endpoints.MapPost(pattern, new StepEndpoint<T, TStep>(endpoints.ServiceProvider).AnswerAsync);
+        var step = endpoints.MapPost(pattern, new StepEndpoint<T, TStep>(endpoints.ServiceProvider).AnswerAsync);
+        step.WithMetadata(AccessDecision.AttributesOf(typeof(TStep)));
+        return AccessDecision.Require(step, nameof(MapStep), $"run the step {typeof(TStep).Name}");
     }
 
     /// <summary>

@@ -185,7 +185,11 @@ internal static class ProjectTable
         new("EtcdClient", ProjectKind.Async, ["Base", "Io", "Protocol"], FirstEventId: 12000)
         {
             Namespace = Embedded,
-            Packages = [Protobuf, "Grpc.Net.Client", "Microsoft.Extensions.Configuration.Abstractions", Logging],
+            Packages =
+            [
+                Protobuf, "Grpc.Net.Client", "Microsoft.Extensions.Configuration.Abstractions",
+                "Microsoft.Extensions.Hosting.Abstractions", Logging,
+            ],
             MayLock = true,
             MayInject = true,
         },
