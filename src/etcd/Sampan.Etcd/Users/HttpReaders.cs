@@ -29,7 +29,7 @@ internal sealed class HttpReaders : IDisposable
     {
         (_users, _areCertificatesUsers) = (users, areCertificatesUsers);
         _logins = new BasicLogins(audit);
-        _tokens = EtcdServices.TokensOf(options, time);
+        _tokens = EtcdServices.TokensOf(options, users, time);
     }
 
     /// <summary>

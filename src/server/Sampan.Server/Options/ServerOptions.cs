@@ -137,8 +137,14 @@ internal sealed record ServerOptions
     /// <summary>The maximum number of operations in a transaction.</summary>
     public required int TxnOperationsMax { get; init; }
 
-    /// <summary>How long the token of a user is valid; null: until the password changes.</summary>
+    /// <summary>How long the token of a user is valid after the login; null: no limit.</summary>
     public TimeSpan? TokenLifetime { get; init; }
+
+    /// <summary>
+    /// How long a token is valid after its last use; null: no limit. etcd's limit is five minutes, so its clients that
+    /// never log in again keep working.
+    /// </summary>
+    public TimeSpan? TokenIdleLimit { get; init; }
 
     /// <summary>The keys of JSON Web Tokens; null: users get tokens of this cluster only.</summary>
     internal JwtSettings? Jwt { get; init; }
@@ -288,6 +294,7 @@ internal sealed record ServerOptions
             TokenLifetime = reader.Seconds("auth-token-ttl", 0, int.MaxValue) is > 0 and var seconds
                 ? TimeSpan.FromSeconds(seconds)
                 : null,
+            TokenIdleLimit = settings.IsGiven("auth-token-ttl") ? null : TimeSpan.FromHours(1),
             FileCheckInterval = reader.Duration("file-check-time", TimeSpan.FromSeconds(10)),
             HashInterval = reader.Duration(CurrentName(settings, "corrupt-check-time"), TimeSpan.FromSeconds(10))
                 is var hashes && hashes > TimeSpan.Zero ? hashes : null,

@@ -225,7 +225,7 @@ internal sealed class Settings
         new()
         {
             Name = "auth-token-ttl", Default = "0",
-            Help = "Seconds for which a simple token is valid; 0: until the password changes.",
+            Help = "Seconds for which a simple token is valid; 0: no limit; not set: until it is unused for an hour.",
         },
         new()
         {

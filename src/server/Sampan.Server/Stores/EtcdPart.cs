@@ -181,6 +181,7 @@ internal sealed class EtcdPart : ServerPart, IRecordObserver, IDisposable
         TxnOperationsMax = options.TxnOperationsMax,
         QuotaBytes = options.QuotaBytes,
         TokenLifetime = options.TokenLifetime,
+        TokenIdleLimit = options.TokenIdleLimit,
         Jwt = options.Jwt?.Open(),
         RequestTimeout = TimeSpan.FromSeconds(5) + (2 * options.ElectionTimeout),
         WatchProgressInterval = options.WatchProgressInterval,
