@@ -156,6 +156,10 @@ internal static class StatusCommand
         try
         {
             var headers = await logIn(channel);
+
+            // Only a user with the right gets the names of topics in the list of problems.
+            lists.DefaultRequestHeaders.Authorization =
+                headers.GetValue("token") is { } token ? new("Bearer", token) : null;
             CallOptions Options() => OptionsOf(headers, cancellation);
             var status = await channel.CallAsync<StatusRequest, StatusResponse>(new StatusRequest(), Options());
             var problem = await ProblemAsync(channel, http, Options());

@@ -58,6 +58,19 @@ internal sealed class HttpReaders : IDisposable
         return user.IsRoot || user.Reads.Covers(keys) ? StatusCodes.Status200OK : StatusCodes.Status403Forbidden;
     }
 
+    /// <summary>Whether the request may read all these ranges. It does not change the response.</summary>
+    public async ValueTask<bool> MayReadAsync(HttpContext http, IReadOnlyList<KeyRange> ranges)
+    {
+        var state = _users.Current;
+        if (!state.IsEnabled)
+        {
+            return true;
+        }
+
+        return await FindAsync(http, state).ConfigureAwait(false) is { } user
+            && (user.IsRoot || ranges.All(keys => user.Reads.Covers(keys)));
+    }
+
     /// <inheritdoc/>
     public void Dispose() => _logins.Dispose();
 

@@ -17,7 +17,7 @@ internal sealed class ClusterEndpoints(ClusterWatch cluster, RegionStore regions
     public ulong Process { get; init; }
 
     /// <summary>Returns the margins of the parts and the list of problems as JSON.</summary>
-    public async Task<string> ReadProblemsAsync(CancellationToken cancellation)
+    public async Task<string> ReadProblemsAsync(HiddenNames? hidden, CancellationToken cancellation)
     {
         var health = await cluster.Survey.ReadAsync(cancellation).ConfigureAwait(false);
         var parts = PartMargin.Of(health).Select(margin => new JsonObject
@@ -27,7 +27,7 @@ internal sealed class ClusterEndpoints(ClusterWatch cluster, RegionStore regions
             ["survives"] = margin.Survives,
         });
         var problems = cluster.UpdateProblems(health);
-        var items = problems.Select(problem => new JsonObject
+        var items = problems.Select(problem => hidden?.Of(problem) ?? problem).Select(problem => new JsonObject
         {
             ["code"] = problem.Code,
             ["severity"] = problem.SeverityName,
