@@ -96,7 +96,8 @@ public sealed record SampanOptions
     public string? AcceptChanges { get; set; }
 
     /// <summary>
-    /// Certificates for the connections between stores; null: no TLS. All stores of a cluster use TLS, or none does.
+    /// Certificates for the connections between stores. All stores of a cluster use TLS, or none does. A store whose
+    /// address is no loopback address needs them, or <see cref="SampanCertificates.None"/>.
     /// </summary>
     public SampanCertificates? Certificates { get; set; }
 

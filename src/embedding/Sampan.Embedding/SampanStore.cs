@@ -229,6 +229,7 @@ public sealed class SampanStore : IAsyncDisposable
     /// <summary>Opens the port and the data, so that no other process can use them.</summary>
     internal void Open()
     {
+        OptionRules.CheckPort(Options);
         RestoredCluster.Check(Options, _files);
         if (!StoreBuilder.HasStore(_files, Options.FullDataPath))
         {

@@ -1,3 +1,4 @@
+using System.Net;
 using Sampan.Io;
 using Sampan.Model;
 using Sampan.Sessions;
@@ -75,7 +76,7 @@ internal static class OptionRules
                 "0 or more, and belong to one of Stores");
         }
 
-        if (options.Certificates is { } files)
+        if (options.Certificates is { IsNone: false } files)
         {
             CheckFile(files.Certificate, nameof(files.Certificate));
             CheckFile(files.Key, nameof(files.Key));
@@ -92,6 +93,21 @@ internal static class OptionRules
             string.Empty,
             "the addresses of all stores, including this one");
         CheckStores(after);
+    }
+
+    /// <summary>Checks that a port beyond loopback has certificates, or a decision against them.</summary>
+    public static void CheckPort(SampanOptions options)
+    {
+        if (options.Certificates is null && options.Stores.TryGetValue(options.Store, out var own))
+        {
+            Require(
+                IPAddress.IsLoopback(AddressText.EndpointOf(AddressText.Read(own)).Address),
+                nameof(options.Certificates),
+                string.Empty,
+                $"the files Certificate, Key and Authority, because any machine that reaches {own} could connect as a "
+                + "store. If only your stores can reach that port, set Sampan:Certificates to None, or use "
+                + "SampanCertificates.None");
+        }
     }
 
     /// <summary>The stores that create the groups.</summary>

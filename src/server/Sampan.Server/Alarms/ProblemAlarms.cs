@@ -18,7 +18,7 @@ internal sealed class ProblemAlarms(ProblemList problems, Func<string, bool> isU
 
     private static readonly Rule[] _rules =
     [
-        new("cluster.members", ["member_down", "member_failed", "users_unusable", AlarmFile.Unusable])
+        new("cluster.members", ["member_down", "member_failed", "users_unusable", "peer_port_open", AlarmFile.Unusable])
         {
             Delay = _delay,
         },

@@ -208,6 +208,9 @@ internal sealed record ServerOptions
     /// <summary>TLS for connections between members; null: none.</summary>
     internal TlsSettings? PeerTls { get; init; }
 
+    /// <inheritdoc cref="TlsReader.IsPeerPortUndecided"/>
+    internal bool IsPeerPortUndecided { get; init; }
+
     /// <summary>How long self-signed certificates are valid.</summary>
     internal int SelfSignedYears { get; init; } = 1;
 
@@ -266,6 +269,7 @@ internal sealed record ServerOptions
             ClientTls = tls.Clients(clientUrls),
             AreCertificatesUsers = reader.Switch("client-cert-auth"),
             PeerTls = tls.Peers(reader.Urls("listen-peer-urls"), hasMembers ? [self] : members, self),
+            IsPeerPortUndecided = tls.IsPeerPortUndecided(peers),
             SelfSignedYears = tls.SelfSignedYears,
             ClientUrls = ClientUrlsOf(settings, reader, members.Count),
             PeerEndpoint = peers[0],

@@ -1,3 +1,4 @@
+using System.Net;
 using System.Net.Security;
 using System.Security.Authentication;
 using Sampan.Transport.Tls;
@@ -92,6 +93,19 @@ internal sealed class TlsReader
             IsMutual = true,
             OwnHost = members.Count > 1 ? UrlHost.Of(self.PeerUrl) : null,
         };
+    }
+
+    /// <summary>
+    /// Whether other machines can connect as members without a certificate, and no setting states that they may. A
+    /// port with TLS checks certificates, or has <c>peer-auto-tls</c>, which states that it does not.
+    /// </summary>
+    public bool IsPeerPortUndecided(IEnumerable<IPEndPoint> endpoints)
+    {
+        const string Check = "peer-client-cert-auth";
+        var isLocal = endpoints.All(endpoint => IPAddress.IsLoopback(endpoint.Address));
+        var hasTls = _reader.Urls(PeerUrls).Exists(IsTls);
+        var isWaived = _settings.IsGiven(Check) && !_reader.Switch(Check);
+        return !isLocal && !hasTls && !isWaived;
     }
 
     /// <summary>Whether a URL uses TLS.</summary>

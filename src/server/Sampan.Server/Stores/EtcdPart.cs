@@ -18,6 +18,7 @@ using Sampan.Server.Health;
 using Sampan.Server.Members;
 using Sampan.Server.Options;
 using Sampan.Server.Parts;
+using Sampan.Server.Users;
 
 namespace Sampan.Server.Stores;
 
@@ -38,6 +39,7 @@ internal sealed class EtcdPart : ServerPart, IRecordObserver, IDisposable
         {
             FindDiversion = isWrite => member.Host.Disk.FindDiversion(isWrite ? DiskState.Full : DiskState.Stopped),
             GuardRemovalAsync = (id, remove, ended) => member.Cluster.Removals.RunAsync(id, remove, ended),
+            GuardUsersAsync = ended => OpenPeerPort.RequireNoneAsync(member.Cluster.Survey, ended),
             FindProblem = () => member.KeysProblem,
             MoreGroups = [.. others.Select(group => group.Id)],
             GroupsWithAllMembers = [.. others.Where(group => group.CopiesMembers).Select(group => group.Id)],
