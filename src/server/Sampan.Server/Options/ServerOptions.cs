@@ -268,7 +268,8 @@ internal sealed record ServerOptions
             ConsulEndpoint = ConsulAddress.Read(settings, clientUrls),
             ClientTls = tls.Clients(clientUrls),
             AreCertificatesUsers = reader.Switch("client-cert-auth"),
-            PeerTls = tls.Peers(reader.Urls("listen-peer-urls"), hasMembers ? [self] : members, self),
+            PeerTls = tls.Peers(
+                reader.Urls("listen-peer-urls"), hasMembers ? [self] : members, self, hasPeers: members.Count > 1),
             IsPeerPortUndecided = tls.IsPeerPortUndecided(peers),
             SelfSignedYears = tls.SelfSignedYears,
             ClientUrls = ClientUrlsOf(settings, reader, members.Count),

@@ -53,7 +53,7 @@ internal sealed class TlsReader
 
     /// <summary>Returns the settings for connections between members; null if they do not use TLS.</summary>
     public TlsSettings? Peers(
-        IReadOnlyList<Uri> listen, IReadOnlyList<ClusterMember> members, ClusterMember self)
+        IReadOnlyList<Uri> listen, IReadOnlyList<ClusterMember> members, ClusterMember self, bool hasPeers)
     {
         const string Authority = "peer-trusted-ca-file";
         string[] names =
@@ -84,6 +84,9 @@ internal sealed class TlsReader
         }
 
         RequirePair("peer-client-cert-file", "peer-client-key-file");
+
+        // At a restart, the members are only this one. The others would refuse its connections for a wrong host.
+        var needsHost = members.Count > 1 || (hasPeers && tls.ChecksHosts);
         return tls with
         {
             Authority = tls.Authority ?? throw _settings.Wrong(
@@ -91,7 +94,7 @@ internal sealed class TlsReader
             ClientCertificate = _reader.File("peer-client-cert-file"),
             ClientKey = _reader.File("peer-client-key-file"),
             IsMutual = true,
-            OwnHost = members.Count > 1 ? UrlHost.Of(self.PeerUrl) : null,
+            OwnHost = needsHost ? UrlHost.Of(self.PeerUrl) : null,
         };
     }
 
