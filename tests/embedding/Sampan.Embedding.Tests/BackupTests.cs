@@ -171,7 +171,8 @@ public sealed class BackupTests : IDisposable
         Task.WhenAll(stores.Select(store => store.DisposeAsync().AsTask()));
 
     private Task<SampanStore[]> StartAllAsync(string folder, string cluster) =>
-        Task.WhenAll(_addresses.Keys.Select(store => StartAsync(OptionsOf(store, folder, cluster))));
+        Task.WhenAll(_addresses.Keys.Select(
+            store => StartAsync(OptionsOf(store, folder, cluster) with { Founders = [.. _addresses.Keys] })));
 
     private async Task<string> SaveOneAsync()
     {

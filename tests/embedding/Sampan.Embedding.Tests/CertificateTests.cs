@@ -112,6 +112,7 @@ public sealed class CertificateTests : IDisposable
         {
             Store = store,
             Stores = _addresses.Where(one => one.Key <= (ulong)count).ToDictionary(),
+            Founders = [.. _addresses.Keys.Take(count)],
             DataPath = Path.Combine(folder, "data"),
             ElectionTimeout = TimeSpan.FromMilliseconds(500),
             RequestTimeout = TimeSpan.FromMinutes(1),

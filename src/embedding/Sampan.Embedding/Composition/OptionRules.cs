@@ -127,6 +127,15 @@ internal static class OptionRules
             string.Empty,
             "the addresses of all stores outside the environment Development. Check the spelling of the section "
             + $"Sampan. To run this store alone, list it, as in Stores:{options.Store} = 127.0.0.1:7001");
+
+        // Otherwise, enough stores that are meant to join could begin a second history among themselves.
+        Require(
+            options.Founders.Count > 0 || options.Stores.Count <= 1,
+            nameof(options.Founders),
+            string.Empty,
+            "the IDs of the stores that create the groups, because this store has no data. For a new cluster, list all "
+            + $"stores, as in Founders = {string.Join(',', options.Stores.Keys.Order())}. To join a cluster, list only "
+            + "stores that it already has");
         var stores = options.Stores.Keys.Append(options.Store).Distinct().Order().ToArray();
         foreach (var founder in options.Founders.Contains(options.Store) ? options.Founders : [])
         {
