@@ -7,6 +7,7 @@ using Microsoft.Extensions.Options;
 using Quartz;
 using Quartz.Extensibility;
 using Quartz.Serialization.SystemTextJson;
+using Sampan.Claims;
 using Sampan.Connections;
 using Sampan.Jobs;
 using Sampan.JobStorage;
@@ -63,6 +64,7 @@ public static class SampanJobStoreExtensions
         }
 
         AddTenants(quartz);
+        DeclareName(quartz, start);
         return quartz.UseJobStore(provider =>
         {
             var services = ServicesOf(provider, start);
@@ -102,8 +104,22 @@ public static class SampanJobStoreExtensions
         });
     }
 
+    // The role of a service always allows the scheduler with the default name.
+    private static void DeclareName(IQuartzBuilder quartz, SchedulerStart start)
+    {
+        var key = quartz.SchedulerName;
+        quartz.Services.AddOptions<DeclaredNames>().Configure<IOptionsMonitor<QuartzSchedulerOptions>>((names, all) =>
+        {
+            var name = all.Get(key).InstanceName;
+            if (!start.IsNamedByDefault)
+            {
+                names.All.Add(new DeclaredName(DeclaredName.Scheduler, name));
+            }
+        });
+    }
+
     private static string? ApplicationOf(IServiceProvider provider) =>
-        provider.GetService<ServiceName>()?.Value ?? provider.GetService<IHostEnvironment>()?.ApplicationName;
+        NameScopes.Of(provider).Service ?? provider.GetService<IHostEnvironment>()?.ApplicationName;
 
     private static void AddTenants(IQuartzBuilder quartz)
     {

@@ -3,6 +3,7 @@ using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
+using Sampan.Claims;
 using Sampan.Dtm;
 using Sampan.Steps;
 using Sampan.Tenants;
@@ -32,6 +33,7 @@ public static class DtmExtensions
         SampanSagaExtensions.AddSagaClient(services);
         EarlyEndpoints.AddTo(services);
         return services
+            .Configure<DeclaredNames>(names => names.All.Add(new DeclaredName(DeclaredName.Saga, "dtm")))
             .AddSingleton(provider => DtmRequests.Create(allowed, provider))
             .AddSingleton<IHostedService>(provider => provider.GetRequiredService<DtmRequests>().Host);
     }

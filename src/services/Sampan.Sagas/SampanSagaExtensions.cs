@@ -7,6 +7,7 @@ using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Http;
 using Microsoft.Extensions.Logging;
+using Sampan.Claims;
 using Sampan.Json;
 using Sampan.Records;
 using Sampan.Running;
@@ -71,6 +72,7 @@ public static class SampanSagaExtensions
         }
 
         services.AddSingleton(definition);
+        services.Configure<DeclaredNames>(names => names.All.Add(new DeclaredName(DeclaredName.Saga, name)));
         services.AddSingleton(provider => CreateOrders(definition, builder, provider));
         services.AddSingleton(provider => Create(definition, builder, provider));
         services.AddKeyedSingleton(name, (provider, _) => provider.GetRequiredService<Saga<T>>().Runner);

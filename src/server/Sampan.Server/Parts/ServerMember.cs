@@ -53,7 +53,7 @@ internal sealed class ServerMember : IAsyncDisposable
         ServerPart[] later =
         [
             queue, alarms, new DiscoveryPart(core, Etcd, registry), new UpgradePart(core, alarms.Keys), damage,
-            new CertificatePart(core), .. consul, .. users, .. openPort,
+            new CertificatePart(core), new ClaimsPart(core, Etcd), .. consul, .. users, .. openPort,
         ];
         Backups = new BackupSources(core, Etcd, [Etcd, .. later]);
         Parts = [Etcd, new KeyValuePart(core, Etcd, queue, Backups) { Groups = ofKeys }, .. later];
