@@ -114,7 +114,7 @@ internal static class ImportCommand
 
         // A file from a test cluster must not reduce the copies of keys that are in use.
         if (missing.Length > 0 && !isRequested
-            && await client.KeyValues().ScanAsync(default, default(Bytes), cancellation: cancellation)
+            && await client.KeyValues().ScanAsync(default, default(Bytes), ReadConsistency.PageByPage, cancellation)
                 .AnyAsync(cancellation))
         {
             await warnings.WriteLineAsync(
