@@ -21,7 +21,8 @@ namespace Sampan;
 /// <para>
 /// A write is durable on a majority when its task completes, and takes effect once, also if the leader fails meanwhile.
 /// A failure is a <see cref="RaftException"/>, whose <see cref="RaftException.Outcome"/> says whether the write may
-/// still take effect. Cancellation ends the wait, not the write.
+/// still take effect. Cancellation ends the wait, not the write. Such a write never takes effect after a later write
+/// of the same key through this object.
 /// </para>
 /// <para>Keys have 1 to 4,096 bytes, and values up to 1 MiB.</para>
 /// </remarks>
@@ -293,6 +294,10 @@ public sealed class KeyValueStore
         ProtectLocks(
             [.. HeldLocks.Keys.Where(key => range.Contains(key.Span)).Select(key => KeyWrite.Delete(key).Operation)]);
         using var span = StartSpan("kv delete range");
+
+        // An earlier write could create a key where the pages have none.
+        await _router.Unsettled.SettleAsync([WriteOperation.DeleteRange(from.Memory, to.Memory)], cancellation)
+            .ConfigureAwait(false);
         var deleted = 0L;
         foreach (var part in DeletedRanges.Of(range))
         {
