@@ -44,6 +44,7 @@ public sealed class KeyValueStore
         _router = new RegionRouter(directory, requestTimeout, time);
         _directory = directory;
         _locks = new LockQueues(time);
+        SequenceRecords = new SequenceRecords(this);
         _sequences = new Sequences(this, directory);
         _writes = new WriteCoordinator(_router, directory, time);
         _requestTimeout = requestTimeout;
@@ -54,6 +55,9 @@ public sealed class KeyValueStore
 
     /// <summary>The keys of the locks that this client renews.</summary>
     internal ConcurrentDictionary<Bytes, KeyLock> HeldLocks { get; } = new();
+
+    /// <summary>Knows which keys are sequences.</summary>
+    internal SequenceRecords SequenceRecords { get; }
 
     /// <summary>The revisions of all regions, for backups.</summary>
     internal StoreRevisions Revisions => new(_router);
@@ -278,14 +282,15 @@ public sealed class KeyValueStore
 
     /// <summary>
     /// Deletes the keys that begin with these bytes, and returns their number. It deletes up to 1,000 keys at a time,
-    /// so after a failure some are deleted. The prefix must not be empty.
+    /// so after a failure some are deleted. It keeps sequences. The prefix must not be empty.
     /// </summary>
     public ValueTask<long> DeletePrefixAsync(Bytes prefix, CancellationToken cancellation = default) =>
         DeleteRangeAsync(Limits.CheckDeletedPrefix(prefix), KeyScan.EndOf(prefix), cancellation);
 
     /// <summary>
     /// Deletes the keys from one (inclusive) to another one (exclusive), and returns their number. It deletes up to
-    /// 1,000 keys at a time, so after a failure some are deleted. An empty end means all keys that follow.
+    /// 1,000 keys at a time, so after a failure some are deleted. It keeps sequences. An empty end means all keys that
+    /// follow.
     /// </summary>
     public async ValueTask<long> DeleteRangeAsync(Bytes from, Bytes to, CancellationToken cancellation = default)
     {
@@ -294,52 +299,8 @@ public sealed class KeyValueStore
         ProtectLocks(
             [.. HeldLocks.Keys.Where(key => range.Contains(key.Span)).Select(key => KeyWrite.Delete(key).Operation)]);
         using var span = StartSpan("kv delete range");
-
-        // An earlier write could create a key where the pages have none.
-        await _router.Unsettled.SettleAsync([WriteOperation.DeleteRange(from.Memory, to.Memory)], cancellation)
-            .ConfigureAwait(false);
-        var deleted = 0L;
-        foreach (var part in DeletedRanges.Of(range))
-        {
-            deleted += await DeletePagesAsync(part, cancellation).ConfigureAwait(false);
-        }
-
+        var deleted = await new RangeDeletion(this, _router, cancellation).RunAsync(range).ConfigureAwait(false);
         span?.SetStatus(ActivityStatusCode.Unset);
-        return deleted;
-    }
-
-    private async ValueTask<long> DeletePagesAsync(Base.KeyRange range, CancellationToken cancellation)
-    {
-        var deleted = 0L;
-        for (ReadOnlyMemory<byte>? next = range.Start; next is { } start;)
-        {
-            // A page belongs to one region, and so do its keys, unless they move meanwhile. It has fewer keys than a
-            // write can delete, so a write reaches its limit only if other callers have added keys.
-            var left = range.Within(Base.KeyRange.From(start));
-            var page = await ReadPageAsync(
-                new(left, RegionQueryKind.Scan), RegionLimits.KeysMax - 1, ReadConsistency.Linearizable, cancellation)
-                .ConfigureAwait(false);
-            if (page.Found.Count > 0)
-            {
-                var keys = Base.KeyRange.Between(page.Found[0].Key, Base.KeyRange.Of(page.Found[^1].Key.Span).End);
-                var result = await _router.WriteAsync([WriteOperation.DeleteRange(keys.Start, keys.End)], cancellation)
-                    .ConfigureAwait(false);
-                if (result.Status == RegionStatus.NotHere)
-                {
-                    continue;
-                }
-
-                deleted += result.Found[0].Deleted;
-                if (result.Found[0].Deleted == RegionLimits.KeysMax)
-                {
-                    // The last keys of the page may be left.
-                    continue;
-                }
-            }
-
-            next = page.Next;
-        }
-
         return deleted;
     }
 
@@ -360,7 +321,7 @@ public sealed class KeyValueStore
     /// </summary>
     /// <remarks>
     /// This also holds after a restore, a recovery or a rescue: from then on, all sequences continue at the time in
-    /// microseconds, including new ones.
+    /// microseconds, including new ones. The deletion of a range keeps a sequence; to begin again, delete its key.
     /// </remarks>
     public async ValueTask<long> NextAsync(Bytes sequence, int count = 1, CancellationToken cancellation = default)
     {

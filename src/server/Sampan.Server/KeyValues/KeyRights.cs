@@ -102,9 +102,11 @@ internal sealed class KeyRights(GrpcUsers users, TimeProvider time)
             return $"{NeedsRoot}, because the keys below {OutboxKeys.Prefix} are the messages of writes";
         }
 
-        return (wanted.IsWrite ? user.Writes : user.Reads).Covers(InEtcd(wanted.Keys))
+        // The record of a sequence has the permissions of that sequence.
+        var keys = SequenceKeys.SequenceOf(wanted.Keys) ?? wanted.Keys;
+        return (wanted.IsWrite ? user.Writes : user.Reads).Covers(InEtcd(keys))
             ? null
-            : $"permission denied: the user may not {(wanted.IsWrite ? "write" : "read")} {Explain(wanted.Keys)}";
+            : $"permission denied: the user may not {(wanted.IsWrite ? "write" : "read")} {Explain(keys)}";
     }
 
     private static string? ObjectionToTopics(AuthUser user, ReadOnlyMemory<byte> request) =>
