@@ -78,6 +78,9 @@ internal static class ImportCommand
     {
         try
         {
+            // This needs the role root. Other users would not find all regions.
+            await PlacementAccess.GroupOf(client).ReadAsync(new ListRules(), cancellation);
+
             // An unused store that gets sequences replaces their store, which can have continued after the export.
             var highest = await client.KeyValues().Revisions.ReadHighestAsync(cancellation);
             var begin = new BeginImport { Revision = highest == 0 && file.HasNumbers ? null : highest };

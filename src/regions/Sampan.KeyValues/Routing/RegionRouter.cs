@@ -291,7 +291,18 @@ internal sealed class RegionRouter
         }
 
         await reading.WaitAsync(cancellation).ConfigureAwait(false);
-        return Find(key.Span);
+        lock (_gate)
+        {
+            // Routes are cut to the user's permissions. After a new permission, their versions are still the same.
+            var isDue = _renewedAt is not { } last || _time.GetElapsedTime(last) > _renewalDelay;
+            if (isDue && _table.Count > 0 && _table.Find(key.Span) is null)
+            {
+                _renewedAt = _time.GetTimestamp();
+                Renew();
+            }
+
+            return _table.Find(key.Span);
+        }
     }
 
     private async Task ReadRoutesAsync(ReadConsistency consistency, CancellationToken cancellation)

@@ -160,7 +160,7 @@ internal sealed class EtcdPart : ServerPart, IRecordObserver, IDisposable
     public override IEnumerable<Problem> FindProblems() =>
     [
         .. _problems?.Find() ?? [],
-        .. new RoleProblems(_member.Host, Observers.Users, _member.Regions).Find(),
+        .. new RoleProblems(_member.Host, Observers.Users).Find(),
     ];
 
     /// <inheritdoc/>
