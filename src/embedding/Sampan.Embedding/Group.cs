@@ -135,9 +135,15 @@ public sealed class Group<TState>
             static (request, ended) => request.Group.ReadOnceAsync(request.Read, request.Consistency, ended),
             cancellation);
 
-    /// <inheritdoc cref="SampanStore.SaveAsync"/>
+    /// <inheritdoc cref="SampanStore.SaveAsync(ulong, string, CancellationToken)"/>
+    // Otherwise a call with the token `default` would be ambiguous.
+    [OverloadResolutionPriority(1)]
     public Task SaveAsync(string path, CancellationToken cancellation = default) =>
         _store.SaveAsync(_group.Value, path, cancellation);
+
+    /// <inheritdoc cref="SampanStore.SaveAsync(ulong, string, ReadConsistency, CancellationToken)"/>
+    public Task SaveAsync(string path, ReadConsistency consistency, CancellationToken cancellation = default) =>
+        _store.SaveAsync(_group.Value, path, consistency, cancellation);
 
     /// <summary>
     /// Asks all members, and returns the status of the group with <see cref="GroupStatus.Members"/>. It needs no
