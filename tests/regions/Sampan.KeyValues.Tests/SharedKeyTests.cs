@@ -34,7 +34,8 @@ public sealed class SharedKeyTests
         Assert.Equal((count, 0), (await DeleteAsync(), await DeleteAsync()));
 
         Assert.Equal(21, await Store.AddAsync("i/m", 1));
-        Assert.Equal([11, 22, 11, 11], await Task.WhenAll(sequences.Select(key => Store.NextAsync(key).AsTask())));
+        var numbers = await Task.WhenAll(sequences.Select(key => Store.NextAsync(key).AsTask()));
+        Assert.Equal([11, 22, 11, 11], numbers);
         Assert.Equal(sequences.Length, await Store.CountAsync("i/"));
 
         Task<long> DeleteAsync()

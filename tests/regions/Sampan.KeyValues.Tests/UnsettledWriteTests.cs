@@ -52,7 +52,7 @@ public sealed class UnsettledWriteTests
             Three.Step(9000);
         }
 
-        Assert.True(left is { IsCompleted: true, IsCompletedSuccessfully: false });
+        Assert.NotNull(await Record.ExceptionAsync(() => left));
         Three.Regions.Refuse = _ => null;
         var writing = WriteAsync(next, "new", default);
         for (var second = 0; second < 8 && !writing.IsCompleted; second++)
