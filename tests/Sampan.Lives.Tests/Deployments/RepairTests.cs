@@ -33,7 +33,8 @@ public sealed class RepairTests(Simulator simulator)
 
         var (text, isUnready) = wrong.Running!.Guards.Problems.Single();
         Assert.True(isUnready && text.Contains("differs from that of store", StringComparison.Ordinal), text);
-        Assert.Contains("differs from that of store", wrong.Call(store => store.SaveAsync(1, "/saved")));
+        Assert.Contains(
+            "differs from that of store", wrong.Call(store => store.SaveAsync(1, "/saved", ReadConsistency.Local)));
         world.Await(() => WasRepaired(wrong));
         Assert.False(Leads(wrong));
         Assert.Null(shop.Check(wrong));
