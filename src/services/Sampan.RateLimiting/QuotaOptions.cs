@@ -10,10 +10,6 @@ namespace Sampan;
 /// The rule of a quota: <see cref="PerSecond"/>, or <see cref="Permits"/> and <see cref="Window"/>. It applies to all
 /// instances together.
 /// </summary>
-/// <remarks>
-/// With <c>options.Check&lt;QuotaOptions&gt;("Quotas:orders")</c>, a release of the configuration with a wrong rule is
-/// rejected as a whole.
-/// </remarks>
 public sealed record QuotaOptions : IValidatableObject
 {
     /// <summary>The default of <see cref="Partitions"/>.</summary>
