@@ -258,7 +258,11 @@ internal static class ProjectTable
             MayLock = true,
             MayInject = true,
         },
-        new("RateLimiting", ProjectKind.Async, ["Base", "EtcdClient", "Locks"], FirstEventId: 18000)
+        new(
+            "RateLimiting",
+            ProjectKind.Async,
+            ["Base", "Client", "EtcdClient", "KeyValues", "Locks", "MultiRaft.Abstractions"],
+            FirstEventId: 18000)
         {
             Namespace = Embedded,
             Packages = ["DistributedLock.Core"],
