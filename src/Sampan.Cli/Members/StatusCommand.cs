@@ -101,6 +101,8 @@ internal static class StatusCommand
                 await Running.WriteLineAsync(console.Output, problem.Line);
             }
 
+            await StatusAlarms.WriteMissingFilesAsync(
+                console.Output, [.. rows.Where(row => row.List.LacksAlarmFile).Select(row => row["endpoint"])]);
             if (endpoints.Where((_, i) => rows[i].HasLeader).ToArray() is [_, ..] readable)
             {
                 await StatusAlarms.WriteAsync(console.Output, readable, tls, user, causes, cancellation);
@@ -134,6 +136,7 @@ internal static class StatusCommand
             ["version"] = row["version"],
             ["healthy"] = row.Failure.Length == 0,
             ["reason"] = row.Failure,
+            ["lacksAlarmFile"] = row.List.LacksAlarmFile,
         });
         var status = new JsonObject
         {

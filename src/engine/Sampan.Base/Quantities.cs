@@ -39,8 +39,8 @@ internal static class Quantities
     /// <summary>Parses an integer, or a size such as <c>500MB</c> or <c>1.5GiB</c>; null if it is neither.</summary>
     public static long? ParseBytes(ReadOnlySpan<char> text) => ParseInteger(text) ?? Sum(text, BytesOf);
 
-    /// <summary>Whether .NET has read the first number of a text like <c>24:00:00</c> as days.</summary>
-    public static bool HasHoursAsDays(ReadOnlySpan<char> text, TimeSpan parsed) =>
+    // Whether .NET has read the first number of a text like 24:00:00 as days.
+    private static bool HasHoursAsDays(ReadOnlySpan<char> text, TimeSpan parsed) =>
         parsed.Days != 0 && text.Count(':') == 2 && !text[..text.IndexOf(':')].Contains('.');
 
     private static long? ParseInteger(ReadOnlySpan<char> text) =>

@@ -279,6 +279,7 @@ internal sealed class StoreServer : IAsyncDisposable
         var cluster = new ClusterEndpoints(Core.Cluster, Core.Regions, _options.Self.Id)
         {
             Process = _host.NextRandom(),
+            HasAlarmFile = _options.AlarmFilePath.Length > 0,
         };
         var http = new HttpEndpoints(_metrics, health, cluster, Member.Etcd.Options.RequestTimeout);
         var page = _options.HasPage ? new ClusterPage(new PageOrigins(_options, directory, _time), _relay) : null;

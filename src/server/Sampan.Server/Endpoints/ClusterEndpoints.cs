@@ -16,6 +16,9 @@ internal sealed class ClusterEndpoints(ClusterWatch cluster, RegionStore regions
     /// <summary>A random number that tells this process from a copy of its member.</summary>
     public ulong Process { get; init; }
 
+    /// <summary>Whether the member has the setting <c>alarm-file</c>.</summary>
+    public bool HasAlarmFile { get; init; }
+
     /// <summary>Returns the margins of the parts and the list of problems as JSON.</summary>
     public async Task<string> ReadProblemsAsync(HiddenNames? hidden, CancellationToken cancellation)
     {
@@ -43,6 +46,7 @@ internal sealed class ClusterEndpoints(ClusterWatch cluster, RegionStore regions
             ["problems"] = new JsonArray([.. items]),
             ["parts"] = new JsonArray([.. parts]),
             ["process"] = $"{Process:x}",
+            ["hasAlarmFile"] = HasAlarmFile,
         }.ToJsonString();
     }
 

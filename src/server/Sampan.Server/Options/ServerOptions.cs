@@ -176,11 +176,11 @@ internal sealed record ServerOptions
     /// <summary>The folder with the passwords and rights of users; empty: none.</summary>
     internal string UsersPath { get; init; } = string.Empty;
 
-    /// <summary>The time within which the first backup must succeed; zero: none is expected.</summary>
-    internal TimeSpan FirstBackupWithin { get; init; }
+    /// <summary>The time within which the first backup must succeed; zero: none is expected; null: not set.</summary>
+    internal TimeSpan? FirstBackupWithin { get; init; }
 
-    /// <summary>The roots whose alarms are sent in addition to those of the default root.</summary>
-    internal IReadOnlyList<string> MoreAlarmRoots { get; init; } = [];
+    /// <summary>The roots whose alarms are sent besides those of the default root; null: all with services.</summary>
+    internal IReadOnlyList<string>? MoreAlarmRoots { get; init; }
 
     /// <summary>The name of the cluster in alarm messages; empty: its ID.</summary>
     public string ClusterName { get; init; } = string.Empty;
@@ -292,8 +292,10 @@ internal sealed record ServerOptions
             HasPage = reader.Switch("enable-ui"),
             AlarmFilePath = settings["alarm-file"],
             UsersPath = settings["users-dir"],
-            FirstBackupWithin = reader.Duration("first-backup-within", TimeSpan.FromMinutes(1)),
-            MoreAlarmRoots = AlarmRoots.Read(settings, reader),
+            FirstBackupWithin = settings.IsGiven("first-backup-within")
+                ? reader.Duration("first-backup-within", TimeSpan.FromMinutes(1))
+                : null,
+            MoreAlarmRoots = settings.IsGiven(AlarmRoots.Name) ? AlarmRoots.Read(settings, reader) : null,
             ClusterName = ClusterNameOf(settings),
             WatchProgressInterval = WatchProgressOf(settings, reader),
             TokenLifetime = reader.Seconds("auth-token-ttl", 0, int.MaxValue) is > 0 and var seconds
