@@ -83,6 +83,8 @@ public static class SampanServicesExtensions
             return new RequestScope(() => requests.HttpContext?.RequestServices);
         });
 
+        builder.Services.AddHostedService(provider => new ValidatedOptions(builder.Services, provider));
+
         // The host notifies the last service first. So health checks fail before the program drains.
         builder.Services.AddSingleton<StoppingCheck>()
             .AddHostedService(provider => provider.GetRequiredService<StoppingCheck>())
