@@ -124,10 +124,10 @@ public sealed class CountedQuotaTests(SharedClusters clusters) : IClassFixture<S
         await cluster.PutAsync("/sampan/quotas/idle/rules/other", """{"text":"a","settings":{"Partitions":"3"}}""");
         await cluster.PutAsync("/sampan/quotas/idle/places/2", "");
         await using var program = await LimitedProgram.StartAsync(
-            $"{cluster.Addresses[0]}", ["idle:Permits=1", "idle:Window=10s", "idle:Partitions=1"], time);
+            $"{cluster.Addresses[0]}", ["idle:Permits=100", "idle:Window=4m", "idle:Partitions=1"], time);
         foreach (var user in new[] { "ann", "bob", "cy" })
         {
-            await Poll.UntilAsync(() => TakeAsync(program, "idle", user));
+            Assert.True(await TakeAsync(program, "idle", user));
         }
 
         await Poll.UntilAsync(async () => await CountAsync(program, "idle/partitions/overflow") == 1);
@@ -135,15 +135,13 @@ public sealed class CountedQuotaTests(SharedClusters clusters) : IClassFixture<S
         await Poll.UntilAsync(async () => await CountAsync(program, "idle/places/2") == 0);
         Assert.Equal(3, await CountAsync(program, "idle/places/"));
 
-        await Poll.UntilAsync(async () =>
+        // The reservations last for the window and two reserves of five minutes.
+        for (var round = 0; round < 180; round++)
         {
-            for (var round = 0; round < 25; round++)
-            {
-                await time.ElapseAsync(TimeSpan.FromSeconds(5));
-            }
+            await time.ElapseAsync(TimeSpan.FromSeconds(5));
+        }
 
-            return await CountAsync(program, "idle/p") == 0;
-        });
+        await Poll.UntilAsync(async () => await CountAsync(program, "idle/p") == 0);
     }
 
     [Theory]
