@@ -44,6 +44,8 @@ public sealed class ServiceRightsTests
     [InlineData("locks/quota:calls/1", "rw", "rw")]
     [InlineData("locks/handover.pay.bills/1", "", "rw")]
     [InlineData("claims/payroll/saga/salary", "", "")]
+    [InlineData("kv//sampan/quotas/api/a", "rw", "rw")]
+    [InlineData("kv//staging/quotas/api/a", "", "")]
     [InlineData("kv/cache/@pay/a", "rw", "rw")]
     [InlineData("kv/cache/@payroll/a", "", "")]
     [InlineData("kv/sampan-inbox/bills.pay/1", "", "rw")]

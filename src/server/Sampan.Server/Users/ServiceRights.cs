@@ -111,7 +111,7 @@ internal sealed record ServiceRights(string Service, string Root)
             .. Keys.Append(Scope.CachePrefix).Select(prefix => $"/sampan/kv/{prefix}"),
 
             // Services share these on purpose, and choose their names at run time.
-            $"{Root}/alarms/", $"{Root}/quotas/", $"{Root}/locks/quota:",
+            $"{Root}/alarms/", $"{Root}/quotas/", $"/sampan/kv/{Root}/quotas/", $"{Root}/locks/quota:",
         ];
         return
         [
