@@ -178,7 +178,7 @@ public static class SampanMessageExtensions
                 + "with other handlers, because its messages have no type. Send a class or a record instead.");
         }
 
-        var group = new HandlerGroup(provider, ClientOf(provider), settings);
+        var group = new HandlerGroup(provider, ClientOf(provider).Json, settings);
         handlers.ForEach(handler => group.Add(handler.Call));
         return new TopicConsumer(ClientOf(provider), ClusterOf(provider), settings, group.CallAsync);
 
