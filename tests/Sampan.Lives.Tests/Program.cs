@@ -14,8 +14,7 @@ internal static class Program
     {
         "members" => Lifetime.Run,
         "ledger" => Ledger.Run,
-        "outbox" => Members.Outbox.Run,
-        "handlers" => Handlers.Shop.Run,
+        "outbox" => Outbox.Run,
         "deployments" => Deployments.Deployer.Run,
         "releases" => Deployments.Maintainer.Run,
         "disk" => Operator.RunOnDisk,

@@ -71,8 +71,6 @@ public static class SampanMessageExtensions
 
             return new Handler(builder, settings, new HandlerCall<T, THandler>(provider, client.Json, settings));
         });
-        services.AddSingleton<IHostedService>(provider => new GroupCheck(
-            provider.GetServices<Handler>().First(one => one.Builder == builder).Call, ClientOf(provider).Time));
         services.AddSingleton(provider => CreateConsumer(builder, provider));
         return builder;
     }
@@ -178,7 +176,7 @@ public static class SampanMessageExtensions
                 + "with other handlers, because its messages have no type. Send a class or a record instead.");
         }
 
-        var group = new HandlerGroup(provider, ClientOf(provider).Json, settings);
+        var group = new HandlerGroup(provider, ClientOf(provider), settings);
         handlers.ForEach(handler => group.Add(handler.Call));
         return new TopicConsumer(ClientOf(provider), ClusterOf(provider), settings, group.CallAsync);
 
@@ -188,8 +186,9 @@ public static class SampanMessageExtensions
 
     private static HandlerSettings Complete(MessageHandlerBuilder builder, IServiceProvider provider) =>
         builder.Settings.Complete(
-            provider.GetRequiredService<MessageFormat>().Scope,
-            provider.GetServices<MessageHandlerBuilder>().Select(other => other.Settings));
+            provider.GetService<ServiceName>()?.Value,
+            provider.GetServices<MessageHandlerBuilder>().Select(other => other.Settings),
+            ClientOf(provider).Prefix);
 
     private sealed record Handler(MessageHandlerBuilder Builder, HandlerSettings Settings, IHandlerCall Call)
     {

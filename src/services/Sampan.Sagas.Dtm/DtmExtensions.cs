@@ -3,10 +3,7 @@ using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
-using Sampan.Claims;
 using Sampan.Dtm;
-using Sampan.Steps;
-using Sampan.Tenants;
 
 namespace Sampan;
 
@@ -21,7 +18,7 @@ public static class DtmExtensions
     /// <code>
     /// builder.Services.AddDtm("http://bank-a/", "http://bank-b/");
     ///
-    /// app.MapDtm().RequireAuthorization("services");
+    /// app.MapDtm();
     /// </code>
     /// </example>
     /// <param name="services">The services of the program.</param>
@@ -31,17 +28,12 @@ public static class DtmExtensions
     {
         var allowed = new AllowedAddresses(addresses);
         SampanSagaExtensions.AddSagaClient(services);
-        EarlyEndpoints.AddTo(services);
         return services
-            .Configure<DeclaredNames>(names => names.All.Add(new DeclaredName(DeclaredName.Saga, "dtm")))
             .AddSingleton(provider => DtmRequests.Create(allowed, provider))
             .AddSingleton<IHostedService>(provider => provider.GetRequiredService<DtmRequests>().Host);
     }
 
-    /// <summary>
-    /// Maps <c>/api/dtmsvr/submit</c> and the other endpoints that clients of DTM call. The application starts only if
-    /// they have an authorization policy or <c>AllowAnonymous</c>.
-    /// </summary>
+    /// <summary>Maps <c>/api/dtmsvr/submit</c> and the other endpoints that clients of DTM call.</summary>
     public static IEndpointConventionBuilder MapDtm(this IEndpointRouteBuilder endpoints)
     {
         ArgumentNullException.ThrowIfNull(endpoints);
@@ -54,6 +46,6 @@ public static class DtmExtensions
         group.MapPost("submit", (RequestDelegate)requests.SubmitAsync);
         group.MapPost("abort", (RequestDelegate)requests.AbortAsync);
         group.Map("{operation}", (RequestDelegate)DtmRequests.RefuseAsync);
-        return AccessDecision.Require(group, nameof(MapDtm), "submit and abort transactions");
+        return group;
     }
 }

@@ -131,7 +131,6 @@ public sealed class ReplicatedStateTests : IAsyncLifetime, IDisposable
         {
             Store = id,
             Stores = _addresses,
-            Founders = [.. _addresses.Keys],
             DataPath = Path.Combine(_folder, "{Store}"),
             ElectionTimeout = TimeSpan.FromMilliseconds(500),
             RequestTimeout = TimeSpan.FromMinutes(2),

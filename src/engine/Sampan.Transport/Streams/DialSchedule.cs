@@ -88,16 +88,13 @@ internal sealed class DialSchedule
     }
 
     /// <summary>Whether an address is known.</summary>
-    public bool HasAddress => Addresses.Count > 0;
-
-    /// <summary>The known addresses.</summary>
-    public IReadOnlyList<StoreAddress> Addresses
+    public bool HasAddress
     {
         get
         {
             lock (_gate)
             {
-                return _addresses;
+                return _addresses.Length > 0;
             }
         }
     }

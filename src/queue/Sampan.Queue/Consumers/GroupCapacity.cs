@@ -7,7 +7,6 @@ namespace Sampan.Queue.Consumers;
 
 /// <summary>Keeps room for new consumer groups during one term. Only expiry deletes offsets. Any thread.</summary>
 /// <remarks>
-/// The <see cref="HandlerGroups"/> stay until an administrator deletes them, because the retention waits for them.
 /// The command that deletes a group also deletes its offsets, so no commit may come between the check and the command:
 /// <list type="number">
 /// <item>A group is marked only while none of its commits is in progress. Its next commits must be retried.</item>
@@ -56,10 +55,9 @@ internal sealed class GroupCapacity(
                 .ConfigureAwait(false);
             term.Change((coordinator, _) => deleted.ForEach(one => coordinator.Forget(one.Name, one.Revision)));
 
-            var unused = await catalog.ReadAsync(
-                state => ListDeletable(state, group => group.IsUnused())
-                    .Take(state.Consumers.Groups.Count - kept).ToArray(),
-                ReadConsistency.Local,
+            var unused = await ReadAsync(
+                table => table.Groups.Where(pair => pair.Value.IsUnused()).OrderBy(pair => pair.Value.UsedAt)
+                    .Take(table.Groups.Count - kept).Select(pair => pair.Key).ToArray(),
                 ended).ConfigureAwait(false);
             foreach (var names in unused.Chunk(DeletionsMax))
             {
@@ -77,8 +75,8 @@ internal sealed class GroupCapacity(
     {
         try
         {
-            var expired = await catalog
-                .ReadAsync(state => ListDeletable(state, IsDue).ToArray(), ReadConsistency.Local, ended)
+            var expired = await ReadAsync(
+                table => table.Groups.Where(pair => IsDue(pair.Value)).Select(pair => pair.Key).ToArray(), ended)
                 .ConfigureAwait(false);
             foreach (var names in expired.Chunk(DeletionsMax))
             {
@@ -138,14 +136,6 @@ internal sealed class GroupCapacity(
 
         void Report(string reason) =>
             events.OnGroupEvent(new(ConsumerGroupEventKind.CommitRefused, group, Consumer: null, reason));
-    }
-
-    // The list begins with the group that was used longest ago.
-    private static IEnumerable<string> ListDeletable(Catalog.CatalogState state, Func<ConsumerGroup, bool> isDue)
-    {
-        var handlers = HandlerGroups.FindTopics(state);
-        return state.Consumers.Groups.Where(pair => isDue(pair.Value) && !handlers.Contains(pair.Key))
-            .OrderBy(pair => pair.Value.UsedAt).Select(pair => pair.Key);
     }
 
     private async Task DeleteAsync(

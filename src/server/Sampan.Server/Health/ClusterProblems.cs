@@ -1,7 +1,6 @@
 using Sampan.Model;
 using Sampan.Placement.Schedulers;
 using Sampan.Regions.Health;
-using Sampan.Server.Users;
 
 namespace Sampan.Server.Health;
 
@@ -23,7 +22,6 @@ internal sealed class ClusterProblems(ClusterHealth health, Func<ulong, string> 
                 MayPass = isConnected(member.Store),
             }),
         .. health.Reports.Values.SelectMany(report => report.Problems)
-            .Where(problem => !OpenPeerPort.IsOnlyAFact(problem))
             .Where(problem => health.HasMajority || problem.Code is not "job_failing"),
         .. FindOfVersions(),
     ];

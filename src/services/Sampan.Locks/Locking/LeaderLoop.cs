@@ -64,14 +64,15 @@ internal sealed class LeaderLoop<T>(
     {
         Log.ServiceStarts(logger, typeof(T).Name, @lock.Name, handle.FencingToken);
         var scope = scopes.CreateAsyncScope();
-        await using (scope.ConfigureAwait(false))
+        var work = Task.CompletedTask;
+        try
         {
             scope.ServiceProvider.GetRequiredService<LeaderScope>().Leadership =
                 new Leadership(@lock.Name, handle.FencingToken, shard);
             var service = scope.ServiceProvider.GetRequiredService<T>();
             using var end = CancellationTokenSource.CreateLinkedTokenSource(handle.HandleLostToken, stoppingToken);
             await service.StartAsync(end.Token).ConfigureAwait(false);
-            var work = service.ExecuteTask ?? Task.CompletedTask;
+            work = service.ExecuteTask ?? work;
             await work.WaitAsync(end.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             if (work.IsCompletedSuccessfully)
             {
@@ -83,29 +84,35 @@ internal sealed class LeaderLoop<T>(
 
             await StopAsync(service, work, handle).ConfigureAwait(false);
         }
+        finally
+        {
+            if (work.IsCompleted)
+            {
+                await scope.DisposeAsync().ConfigureAwait(false);
+            }
+            else
+            {
+                _ = EndLaterAsync(scope, work);
+            }
+        }
     }
 
     private async Task StopAsync(T service, Task work, LockHandle handle)
     {
-        if (handle.IsLost)
+        var isLost = handle.IsLost;
+        if (isLost)
         {
             Log.ServiceLost(logger, typeof(T).Name, @lock.Name);
         }
 
-        // The lock is kept as long as the service runs. Otherwise another instance would do the same work meanwhile.
-        var stopped = WaitForEndAsync(service, work);
-        await stopped.WaitAsync(handOverTime, _time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        if (!stopped.IsCompleted && !handle.IsLost)
+        // Other instances do not wait for a lock that is lost.
+        using var limit = new CancellationTokenSource(isLost ? Timeout.InfiniteTimeSpan : handOverTime, _time);
+        await service.StopAsync(limit.Token).ConfigureAwait(false);
+        if (!work.IsCompleted)
         {
-            var text = $"{typeof(T).Name} has not stopped within {handOverTime} on {Environment.MachineName}, so no "
-                + $"other instance gets the lock {@lock.Name}. If the service hangs, restart the process "
-                + $"{Environment.ProcessId}.";
-            await new HandOverAlarm(@lock.Provider.Connection, name, handle, logger).RaiseUntilAsync(stopped, text)
-                .ConfigureAwait(false);
+            Log.StillRuns(logger, typeof(T).Name, @lock.Name, handOverTime);
         }
-
-        await stopped.ConfigureAwait(false);
-        if (!handle.IsLost)
+        else if (!handle.IsLost)
         {
             // If the service has failed, the host reports it.
             await work.ConfigureAwait(false);
@@ -117,16 +124,15 @@ internal sealed class LeaderLoop<T>(
         }
     }
 
-    // A service can override StopAsync with a method that throws, or that returns before the work has ended.
-    private static async Task WaitForEndAsync(T service, Task work)
+    // The object still uses the services of its scope.
+    private async Task EndLaterAsync(AsyncServiceScope scope, Task work)
     {
-        try
+        await work.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (work.IsFaulted)
         {
-            await service.StopAsync(CancellationToken.None).ConfigureAwait(false);
+            Log.FailedAfterLoss(logger, typeof(T).Name, @lock.Name, work.Exception?.InnerException);
         }
-        finally
-        {
-            await work.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        }
+
+        await scope.DisposeAsync().ConfigureAwait(false);
     }
 }

@@ -4,7 +4,6 @@ using Microsoft.AspNetCore.Http.Json;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Options;
-using Sampan.Base;
 using Sampan.Transactional;
 
 namespace Sampan.Messaging;
@@ -13,7 +12,7 @@ namespace Sampan.Messaging;
 internal sealed class MessageFormat
 {
     /// <summary>The setting with the beginning of all names of topics and consumer groups.</summary>
-    public const string PrefixSetting = NameScopes.PrefixSetting;
+    public const string PrefixSetting = "SampanServices:TopicPrefix";
 
     /// <summary>The largest batch that a topic can allow.</summary>
     public const int BatchBytesMax = (64 << 20) + (64 << 10);
@@ -24,16 +23,13 @@ internal sealed class MessageFormat
     /// <summary>Reads the settings, or throws if one is wrong.</summary>
     public MessageFormat(IServiceProvider provider)
     {
-        Scope = NameScopes.Of(provider);
-        var root = Scope.Root;
-        if (Prefix.Length > 0)
-        {
-            TopicNames.Check(Prefix, PrefixSetting);
-        }
-        else if (root is not NameScope.DefaultRoot)
+        var setting = provider.GetService<IConfiguration>()?[PrefixSetting];
+        Prefix = setting?.Trim() is { Length: > 0 } prefix ? TopicNames.Check(prefix, PrefixSetting) : string.Empty;
+        var root = provider.GetService<EtcdSharedSession>()?.Connection.Root;
+        if (root is not (null or "/sampan") && Prefix.Length == 0)
         {
             // A prefix that is derived from the root would silently abandon the topics of an existing service.
-            if (provider.GetService<IConfiguration>()?[PrefixSetting] is null)
+            if (setting is null)
             {
                 throw new InvalidOperationException(
                     $"The Root is {root}, but {PrefixSetting} is missing, so all environments would share their "
@@ -46,11 +42,8 @@ internal sealed class MessageFormat
         Json = StrictJson.From(provider.GetRequiredService<IOptions<JsonOptions>>().Value.SerializerOptions);
     }
 
-    /// <summary>Names the topics and the consumer groups.</summary>
-    public NameScope Scope { get; }
-
     /// <summary>The value of <see cref="PrefixSetting"/>; empty if there is none.</summary>
-    public string Prefix => Scope.TopicPrefix;
+    public string Prefix { get; }
 
     /// <summary>The options of the application's endpoints, which also refuse a value that lacks a member.</summary>
     public JsonSerializerOptions Json { get; }

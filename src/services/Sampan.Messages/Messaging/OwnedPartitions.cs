@@ -4,83 +4,81 @@ using Consumer = Confluent.Kafka.IConsumer<byte[]?, byte[]?>;
 namespace Sampan.Messaging;
 
 /// <summary>The partitions of one consumer, with their open messages. Only the consumer's thread.</summary>
-internal sealed class OwnedPartitions(
-    HandlerContext context, MessageDelivery delivery, IHandovers handovers, IHoldRecords records, Rereader rereader)
+internal sealed class OwnedPartitions(QueueClient client, MessageDelivery delivery, Handovers handovers)
 {
+    // Most calls end within this time, and then need no lock.
+    private static readonly TimeSpan _grace = TimeSpan.FromMilliseconds(500);
     private static readonly TimeSpan _commitLimit = TimeSpan.FromSeconds(30);
 
-    private readonly Dictionary<TopicPartition, OwnedPartition> _owned = [];
+    private readonly Dictionary<TopicPartition, PartitionWork> _works = [];
     private readonly HashSet<TopicPartition> _paused = [];
 
+    // Partitions whose previous owner had a running call. The result is the offset at which that owner stopped.
+    private readonly Dictionary<TopicPartition, TaskCompletionSource<Position>> _held = [];
+    private readonly Dictionary<TopicPartition, Position> _firstOffsets = [];
+
     // Partitions that this consumer no longer owns, but has locked.
-    private readonly Dictionary<TopicPartition, (OwnedPartition Partition, long? EndedAt)> _locked = [];
+    private readonly Dictionary<TopicPartition, (PartitionWork Work, long? EndedAt)> _locked = [];
     private bool _isClosing;
 
-    /// <summary>How long a rebalance waits for calls. Most of them end in this time, and need no lock.</summary>
-    public TimeSpan Grace { get; init; } = TimeSpan.FromMilliseconds(500);
-
     /// <summary>Whether no call is running, and no lock is left to delete.</summary>
-    public bool IsIdle => _owned.Values.All(IsDrained) && _locked.Count == 0;
+    public bool IsIdle => _works.Values.All(IsDrained) && _locked.Count == 0;
 
     /// <summary>Takes partitions over.</summary>
     public void Assign(List<TopicPartition> partitions)
     {
-        if (partitions.Count == 0)
+        var locked = partitions.Count == 0 ? null : handovers.FindLocked(partitions);
+        foreach (var partition in partitions.Where(one => locked?.Contains(one) == true || _locked.ContainsKey(one)))
         {
-            return;
-        }
-
-        // The previous owner writes its record before it deletes its lock, so the locks are read first.
-        var locked = handovers.FindLocked(partitions);
-        var recorded = records.TryRead(partitions);
-        foreach (var name in partitions)
-        {
-            var isLocked = locked?.Contains(name) == true || _locked.ContainsKey(name);
-            _owned[name] = new OwnedPartition(name, delivery, records, context.Time)
-            {
-                IsLocked = isLocked,
-                IsWaiting = isLocked || recorded is null || recorded.ContainsKey(name),
-            };
+            _held[partition] = new(TaskCreationOptions.RunContinuationsAsynchronously);
+            _firstOffsets[partition] = new(long.MaxValue, Epoch: null);
         }
     }
 
-    /// <summary>Takes a message of the consumer, or the end of a partition.</summary>
+    /// <summary>Begins the delivery of a message.</summary>
     public void Add(Consumer consumer, ConsumeResult<byte[]?, byte[]?> received)
     {
-        var name = received.TopicPartition;
-        if (!_owned.TryGetValue(name, out var partition))
+        var partition = received.TopicPartition;
+        if (!_isClosing)
         {
-            return;
+            if (!_works.TryGetValue(partition, out var work))
+            {
+                var first = _held.GetValueOrDefault(partition)?.Task ?? Task.FromResult<Position>(default);
+                _works[partition] = work = new PartitionWork((message, stop) => DeliverAsync(first, message, stop));
+            }
+
+            work.Add(received);
         }
 
         // The client has one queue for all partitions, so this thread must never wait for one of them.
-        if ((_isClosing || !partition.Take(received)) && _paused.Add(name))
+        if ((_isClosing || _works[partition].OpenBytes >= PartitionWork.BytesMax) && _paused.Add(partition))
         {
-            consumer.Pause([name]);
+            consumer.Pause([partition]);
         }
     }
 
     /// <summary>Stores the offsets, resumes partitions that have space, and continues the handovers.</summary>
     public void Maintain(Consumer consumer)
     {
-        foreach (var partition in _owned.Values.Where(one => !one.IsWaiting))
+        StoreOffsets(consumer);
+        Resume(consumer, [.. _paused.Where(one => !_isClosing && _works[one].OpenBytes <= PartitionWork.BytesMax / 2)]);
+        foreach (var (partition, (work, endedAt)) in _locked.Where(one => IsDrained(one.Value.Work)).ToList())
         {
-            partition.Work.ThrowIfFailed();
-            partition.Work.MakeRoom();
-            var state = partition.Work.GetState();
-            StoreOffset(consumer, partition, state, isLast: false);
-            SetStall(partition, state.HoldsTooMany ? "so many of its keys are held by failed messages" : null);
-            if (state.HasRoom && !_isClosing)
+            // Without the commit, the next owner handles the last messages again.
+            _locked[partition] = (work, endedAt ?? client.Time.GetTimestamp());
+            var isLate = endedAt is { } since && client.Time.GetElapsedTime(since) >= _commitLimit;
+            if ((TryCommit(consumer, partition, work.Done) || isLate)
+                && (handovers.TryUnlock(partition) || _isClosing))
             {
-                Resume(consumer, partition.Name);
+                work.Dispose();
+                _locked.Remove(partition);
             }
         }
 
-        EndHandovers(consumer);
-        if (!_isClosing)
+        List<TopicPartition> held = [.. _held.Where(one => !one.Value.Task.IsCompleted).Select(one => one.Key)];
+        if (held.Count > 0 && handovers.FindLocked(held) is { } locked)
         {
-            StartWaiting(consumer);
-            rereader.Plan(_owned.Values.Select(one => (one.Name, one.Work)));
+            Release(consumer, [.. held.Except(locked).Except(_locked.Keys)]);
         }
     }
 
@@ -88,44 +86,37 @@ internal sealed class OwnedPartitions(
     public void Close()
     {
         _isClosing = true;
-        Leave();
+        _works.Values.ToList().ForEach(work => work.Leave());
     }
 
     /// <summary>Gives up all partitions. Their next owners do not overtake the calls that run here.</summary>
-    /// <param name="consumer">The consumer.</param>
-    /// <param name="isLost">Whether the group has already given the partitions to other instances.</param>
-    public void Revoke(Consumer consumer, bool isLost)
+    public void Revoke(Consumer consumer)
     {
-        var begin = context.Time.GetTimestamp();
-        Leave();
-        var busy = _owned.Values
-            .Where(one => !one.Work.Drain(Grace - context.Time.GetElapsedTime(begin), context.Time)).ToList();
-        if (busy.Count > 0 && !handovers.TryLock(busy.Select(one => one.Name)))
+        var begin = client.Time.GetTimestamp();
+        _works.Values.ToList().ForEach(work => work.Leave());
+
+        // A partition that is still held has no call, and the lock of its previous owner must remain.
+        _held.Where(one => !one.Value.Task.IsCompleted).Select(one => _works.GetValueOrDefault(one.Key)).ToList()
+            .ForEach(work => work?.Drain());
+        var busy = _works.Where(one => !one.Value.Drain(_grace - client.Time.GetElapsedTime(begin), client.Time))
+            .ToList();
+        if (busy.Count > 0 && !handovers.TryLock(busy.Select(one => one.Key)))
         {
-            busy.ForEach(one => one.Work.Drain());
+            busy.ForEach(one => one.Value.Drain());
 
             // A lock can exist although its request has failed.
-            busy.RemoveAll(one => handovers.TryUnlock(one.Name));
+            busy.RemoveAll(one => handovers.TryUnlock(one.Key));
         }
 
-        foreach (var partition in _owned.Values)
-        {
-            if (isLost)
-            {
-                partition.Lose();
-            }
+        StoreOffsets(consumer);
+        busy.ForEach(one => _locked[one.Key] = (one.Value, null));
+        _works.Except(busy).ToList().ForEach(one => one.Value.Dispose());
+        _works.Clear();
+        _held.Clear();
+        _firstOffsets.Clear();
 
-            partition.Work.ThrowIfFailed();
-            StoreOffset(consumer, partition, partition.Work.GetState(), isLast: true);
-            SetStall(partition, reason: null);
-
-            // A pause would outlast the assignment.
-            Resume(consumer, partition.Name);
-        }
-
-        busy.ForEach(one => _locked[one.Name] = (one, null));
-        _owned.Values.Except(busy).ToList().ForEach(one => one.Dispose());
-        _owned.Clear();
+        // A pause would outlast the assignment.
+        Resume(consumer, [.. _paused]);
     }
 
     private static bool TryCommit(Consumer consumer, TopicPartition partition, Position? done)
@@ -142,98 +133,67 @@ internal sealed class OwnedPartitions(
         }
     }
 
-    // The client commits the stored offsets every second, and when it gives up the partitions.
-    private static void StoreOffset(Consumer consumer, OwnedPartition partition, PartitionWork.State state, bool isLast)
+    private bool IsDrained(PartitionWork work) => work.Drain(TimeSpan.Zero, client.Time);
+
+    private async Task DeliverAsync(
+        Task<Position> first, ConsumeResult<byte[]?, byte[]?> received, CancellationToken stop)
+    {
+        if (!Position.Of(received.TopicPartitionOffset).IsBefore(await first.WaitAsync(stop).ConfigureAwait(false)))
+        {
+            await delivery.DeliverAsync(received, stop).ConfigureAwait(false);
+        }
+    }
+
+    private void Release(Consumer consumer, List<TopicPartition> partitions)
     {
         try
         {
-            if (partition.Commits.Choose(state, isLast) is { } done)
+            foreach (var committed in partitions.Count == 0 ? [] : consumer.Committed(partitions, 10 * _grace))
             {
-                consumer.StoreOffset(done.In(partition.Name));
+                _firstOffsets[committed.TopicPartition] = Position.Of(committed);
+                _held[committed.TopicPartition].SetResult(Position.Of(committed));
             }
         }
-        catch (KafkaException failure) when (failure.Error.Code is ErrorCode.Local_State
-            or ErrorCode.Local_UnknownPartition)
+        catch (KafkaException failure)
         {
-            // The topic was deleted, or another instance has the partition and continues at the committed offset.
+            Log.NotReceived(client.Logger, partitions[0].Topic, failure.Message);
         }
     }
 
-    private bool IsDrained(OwnedPartition partition) => partition.Work.Drain(TimeSpan.Zero, context.Time);
-
-    private void Leave()
+    // The client commits the stored offsets every second, and when it gives up the partitions.
+    private void StoreOffsets(Consumer consumer)
     {
-        foreach (var partition in _owned.Values)
-        {
-            partition.Work.Leave();
-        }
-
-        rereader.Stop();
-    }
-
-    private void EndHandovers(Consumer consumer)
-    {
-        foreach (var (partition, endedAt) in _locked.Values.Where(one => IsDrained(one.Partition)).ToList())
-        {
-            partition.Work.ThrowIfFailed();
-            _locked[partition.Name] = (partition, endedAt ?? context.Time.GetTimestamp());
-
-            // Without the commit, the next owner handles the last messages again.
-            var done = partition.Commits.Choose(partition.Work.GetState(), isLast: endedAt is null);
-            var isLate = endedAt is { } since && context.Time.GetElapsedTime(since) >= _commitLimit;
-            if ((TryCommit(consumer, partition.Name, done) || isLate)
-                && (handovers.TryUnlock(partition.Name) || _isClosing))
-            {
-                partition.Dispose();
-                _locked.Remove(partition.Name);
-            }
-        }
-    }
-
-    private void StartWaiting(Consumer consumer)
-    {
-        var waiting = _owned.Values.Where(one => one.CanStart).ToList();
-        var behindLocks = waiting.FindAll(one => one.IsLocked);
-        if (behindLocks.Count > 0 && handovers.FindLocked(behindLocks.Select(one => one.Name)) is { } locked)
-        {
-            behindLocks.ForEach(one => one.IsLocked = locked.Contains(one.Name) || _locked.ContainsKey(one.Name));
-        }
-
-        // A failure can take seconds, so the remaining partitions wait for the next round.
-        foreach (var partition in waiting.Where(one => !one.IsLocked))
+        foreach (var (partition, work) in _works)
         {
             try
             {
-                if (!partition.TryStart(consumer, () => Resume(consumer, partition.Name)))
+                // The offset of the previous owner must not be replaced by an earlier one.
+                if (work.Done is { } done && !done.IsBefore(_firstOffsets.GetValueOrDefault(partition)))
                 {
-                    SetStall(partition, "the record of its held keys cannot be read or deleted");
-                    return;
+                    consumer.StoreOffset(done.In(partition));
                 }
             }
-            catch (KafkaException failure)
+            catch (KafkaException failure) when (failure.Error.Code is ErrorCode.Local_State
+                or ErrorCode.Local_UnknownPartition)
             {
-                Log.NotReceived(context.Logger, partition.Name.Topic, failure.Message);
-                SetStall(partition, $"its start is unknown: {failure.Message}");
-                return;
+                // The topic was deleted, or another instance has the partition and continues at the committed offset.
             }
         }
     }
 
-    private void SetStall(OwnedPartition partition, string? reason) => context.SetStall(
-        partition.Name.ToString(), reason is null ? null : $"All keys of {partition.Name} wait, because {reason}.");
-
-    private void Resume(Consumer consumer, TopicPartition partition)
+    private void Resume(Consumer consumer, TopicPartition[] partitions)
     {
         try
         {
-            if (_paused.Remove(partition))
+            if (partitions.Length > 0)
             {
-                consumer.Resume([partition]);
+                _paused.ExceptWith(partitions);
+                consumer.Resume(partitions);
             }
         }
         catch (TopicPartitionException failure)
         {
-            Log.NotReceived(context.Logger, partition.Topic, failure.Message);
+            Log.NotReceived(client.Logger, partitions[0].Topic, failure.Message);
         }
     }
 }

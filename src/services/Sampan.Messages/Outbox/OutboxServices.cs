@@ -34,10 +34,7 @@ internal static class OutboxServices
                 [.. provider.GetServices<IOutboxSource>().Where(source => source.Dialect is not { HasOutbox: false })],
                 (message, stop) => SendAsync(provider, message, stop),
                 provider.GetRequiredService<Stalls>(),
-                SampanMessageExtensions.LoggerOf(provider))
-            {
-                Root = NameScopes.Of(provider).Root,
-            })
+                SampanMessageExtensions.LoggerOf(provider)))
             .AddSingleton(provider => new MessageOutbox(provider))
             .AddSingleton(provider => new OutboxStore(provider.GetRequiredService<OutboxRelay>()))
             .AddClusterService<OutboxRelay>();

@@ -157,8 +157,7 @@ internal sealed class PendingOutbox(IServiceProvider services, SqlDialect dialec
 
     private void RequireDistinctIds()
     {
-        var chosen = _messages.Where(one => one.OwnId is not null);
-        foreach (var same in chosen.GroupBy(one => (one.Topic, one.Id, one.Type)))
+        foreach (var same in _messages.Where(one => one.OwnId is not null).GroupBy(one => (one.Topic, one.Id)))
         {
             if (same.Any(one => !one.Value.AsSpan().SequenceEqual(same.First().Value)))
             {

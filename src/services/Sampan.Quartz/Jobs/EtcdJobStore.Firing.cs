@@ -1,6 +1,7 @@
 using Quartz;
 using Quartz.Extensibility;
 using Sampan.Connections;
+using Sampan.JobHistories;
 using Sampan.JobStorage;
 using Sampan.Tenants;
 
@@ -133,7 +134,7 @@ internal sealed partial class EtcdJobStore
         var firing = _running.Find(id);
         if (firing is not null)
         {
-            _reports.AddEnded(firing.Document, context, _time.GetUtcNow());
+            _history.Add(JobRun.Of(firing.Document, context.Outcome, context.Exception, _time.GetUtcNow()));
             context = firing.WithStoredKeys(context);
         }
 
@@ -217,7 +218,7 @@ internal sealed partial class EtcdJobStore
             for (; count < ended.Count && !jobs.IsFull; count++)
             {
                 var id = ended[count].Trigger.FireInstanceId ?? string.Empty;
-                if (!_running.IsInterrupted(id) || !RecoveryPlans.IsDue(jobs, ended[count], id))
+                if (!_running.IsInterrupted(id) || !RecoveryPlans.IsDue(jobs, ended[count].JobDetail.Key, id))
                 {
                     var started = keepsData ? _running.Find(id)?.Job : null;
                     var keepsTrigger = _scheduler.Start.Declared?.Contains(ended[count].Trigger.Key) == true;

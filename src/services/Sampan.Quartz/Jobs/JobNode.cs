@@ -1,6 +1,7 @@
 using Grpc.Core;
 using Quartz;
 using Sampan.Connections;
+using Sampan.JobHistories;
 using Sampan.JobStorage;
 
 namespace Sampan.Jobs;
@@ -13,7 +14,7 @@ internal sealed class JobNode(
     JobDatabase jobs,
     EtcdSharedSession sessions,
     RunningJobs running,
-    RunReports reports,
+    JobHistory history,
     TimeProvider time,
     SchedulerServices scheduler)
 {
@@ -150,7 +151,7 @@ internal sealed class JobNode(
             {
                 await JoinAsync(stop).ConfigureAwait(false);
                 await RecoverAsync(stop).ConfigureAwait(false);
-                jobs.Read(Declarations.LogUndeclared);
+                jobs.Read(Declarations.Describe);
                 SetFailure(null);
                 delay.Reset();
                 await _work.WaitAsync(stop).ConfigureAwait(false);
@@ -349,18 +350,12 @@ internal sealed class JobNode(
         foreach (var firing in found)
         {
             var isOwn = firing.NodeLease == lease;
-            if (!isOwn && !await reports.TryRaiseLostAsync(firing, stop).ConfigureAwait(false))
-            {
-                _work.Set();
-                continue;
-            }
-
             var (_, isRestarted) = await jobs.ChangeAsync(
                 transaction => RecoveryPlans.Recover(transaction, firing, isOwn, time), isVerified: false, stop)
                 .ConfigureAwait(false);
             if (isRestarted is not null && !isOwn)
             {
-                reports.AddLost(firing);
+                history.Add(JobRun.OfLost(firing));
             }
 
             if (isRestarted == true)

@@ -1,4 +1,3 @@
-using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.DependencyInjection;
 using Sampan.Messages.Tests.Fixture;
 using Sampan.Messages.Tests.Transactional;
@@ -38,7 +37,7 @@ public sealed class OpenSagaTests(Databases databases, SharedQueue queue) : ICla
                     return SagaAnswer.Done;
                 },
             }),
-            web => web.MapStep<Order, Scripted.InConnection>("/").AllowAnonymous());
+            web => web.MapStep<Order, Scripted.InConnection>("/"));
         var name = $"pay-{Guid.NewGuid():N}";
         var record = $$"""
             {"format":{{format}},"uuid":"{{first.Saga}}","state":"{{state}}","position":0,"input":{{input}},

@@ -49,9 +49,7 @@ public sealed class LoopTests(Databases databases)
         await app.HandleAsync("17");
         await app.HandleAsync("17");
         await app.AssertAsync(70, "paid", "paid");
-
-        // The step, the message and the message's type.
-        Assert.Equal("3", await app.Bank.ReadAsync("select count(*) from sampan_inbox"));
+        Assert.Equal("2", await app.Bank.ReadAsync("select count(*) from sampan_inbox"));
     }
 
     [Theory]
