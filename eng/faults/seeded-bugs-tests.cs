@@ -96,7 +96,7 @@ string[] Run(string project, int bug, string[]? only = null)
 
     // With a bug, a test may never end.
     string[] limits = ["--blame-hang-timeout", "120s", "--blame-hang-dump-type", "none"];
-    var start = new ProcessStartInfo("dotnet", ["test", $"bin/Release/net10.0/{assembly}.dll", .. limits, .. some])
+    var start = new ProcessStartInfo("dotnet", ["test", $"bin/Release/net11.0/{assembly}.dll", .. limits, .. some])
     {
         WorkingDirectory = FolderOf(project),
         RedirectStandardOutput = true,

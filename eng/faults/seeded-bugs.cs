@@ -87,7 +87,7 @@ int Find()
     var next = -1;
     Parallel.For(0, (int)Read("--jobs", 2), _ =>
     {
-        using var hunter = Start("dotnet", [$"bin/Release/net10.0/{Path.GetFileName(runner)}.dll", "hunt"], runner);
+        using var hunter = Start("dotnet", [$"bin/Release/net11.0/{Path.GetFileName(runner)}.dll", "hunt"], runner);
         while (Interlocked.Increment(ref next) is var i && i < chosen.Length)
         {
             findings[i] = Look(hunter, chosen[i].Bug, chosen[i].Number);

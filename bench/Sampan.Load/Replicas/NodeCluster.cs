@@ -12,7 +12,7 @@ internal sealed class NodeCluster : IDisposable
     private const int AttemptsMax = 300;
 
     private const string DefaultSettings =
-        """{ "runtimeOptions": { "framework": { "name": "Microsoft.AspNetCore.App", "version": "10.0.0" } } }""";
+        """{ "runtimeOptions": { "framework": { "name": "Microsoft.AspNetCore.App", "version": "11.0.0" } } }""";
 
     private readonly List<Process> _processes = [];
     private readonly List<ProcessStartInfo> _starts = [];

@@ -9,7 +9,7 @@ namespace Sampan.Robustness.Tests.Sqlite;
 /// <summary>One instance of the sample ReplicatedSqlite, with a heap of 128 MiB.</summary>
 internal sealed class LedgerProcess(ulong store, string dataPath) : IDisposable
 {
-    private static readonly string _built = $"{RepositoryRoot.Path}/tests/slow/Ledger/bin/Release/net10.0";
+    private static readonly string _built = $"{RepositoryRoot.Path}/tests/slow/Ledger/bin/Release/net11.0";
 
     private readonly int[] _ports = Ports.Take(3);
     private ChildProcess? _process;

@@ -29,7 +29,7 @@ public sealed class ProjectFolderTests : IDisposable
     [Theory]
     [InlineData("sampan-data/{Store}")]
     [InlineData("inner/sampan-data/{Store}")]
-    [InlineData("bin/Release/net10.0/data")]
+    [InlineData("bin/Release/net11.0/data")]
     [InlineData(".data/1")]
     [InlineData("../data/1")]
     public void Data_that_is_not_in_a_project_is_fine(string dataPath)

@@ -6,7 +6,7 @@ namespace Sampan.Samples.Tests;
 /// <summary>Purpose: the banks do what their README says.</summary>
 public sealed class BankTests
 {
-    private static readonly string _folder = $"{RepositoryRoot.Path}/samples/Bank/bin/Release/net10.0";
+    private static readonly string _folder = $"{RepositoryRoot.Path}/samples/Bank/bin/Release/net11.0";
 
     [Fact]
     [Trait("Level", "Nightly"), Trait("Part", "packages")]

@@ -54,7 +54,7 @@ public sealed class CellsTests(SamplePackages packages) : IDisposable
     private static async Task CreateShardsAsync(Cluster cluster, PostgresServer a, PostgresServer b)
     {
         using var create = new ChildProcess(
-            Path.Combine(RepositoryRoot.Path, "src/Sampan.Cli/bin/Release/net10.0/sampan"),
+            Path.Combine(RepositoryRoot.Path, "src/Sampan.Cli/bin/Release/net11.0/sampan"),
             "shards", "create", "shop", "--count=4", $"--endpoints={cluster.Addresses[0]}",
             "--schema", Path.Combine(RepositoryRoot.Path, "samples/Cells/shop.sql"),
             "--server", $"a={a.ConnectionString.Split(";Database=")[0]}",

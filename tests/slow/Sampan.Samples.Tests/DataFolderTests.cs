@@ -30,7 +30,7 @@ public sealed class DataFolderTests(SamplePackages packages)
         Assert.False(Directory.Exists(Path.Combine(target, "sampan-data")));
 
         await PublishAsync("-p:CopyData=true");
-        string[] copies = [target, Path.Combine(project, "bin", "Release", "net10.0")];
+        string[] copies = [target, Path.Combine(project, "bin", "Release", "net11.0")];
         foreach (var copy in copies)
         {
             Assert.Equal("of the developer", await ReadAsync(copy));
@@ -83,7 +83,7 @@ public sealed class DataFolderTests(SamplePackages packages)
             Path.Combine(folder, $"{name}.csproj"),
             $"""
             <Project Sdk="Microsoft.NET.Sdk{kind}">
-              <PropertyGroup><TargetFramework>net10.0</TargetFramework></PropertyGroup>
+              <PropertyGroup><TargetFramework>net11.0</TargetFramework></PropertyGroup>
               <ItemGroup>{reference}</ItemGroup>
             </Project>
             """);

@@ -110,7 +110,7 @@ public sealed class EarlierStoreTests : IDisposable
 
     private ChildProcess Start(string project, int id, params string[] addresses)
     {
-        var start = new ProcessStartInfo($"{project}/bin/Release/net10.0/Jobs", [_folder, $"{id}", .. addresses]);
+        var start = new ProcessStartInfo($"{project}/bin/Release/net11.0/Jobs", [_folder, $"{id}", .. addresses]);
         start.Environment["JOBS_DEFAULTS"] = _defaults;
         _started.Add(new ChildProcess(start));
         return _started[^1];

@@ -19,7 +19,7 @@ public sealed class FormsTests(SamplePackages packages, FormsTests.Postgres post
     private readonly string _folder = packages.NewFolder();
     private readonly int[] _ports = Ports.Take(3);
 
-    private static string Built => Path.Combine(RepositoryRoot.Path, "src/Sampan.Cli/bin/Release/net10.0/sampan");
+    private static string Built => Path.Combine(RepositoryRoot.Path, "src/Sampan.Cli/bin/Release/net11.0/sampan");
 
     private string Application => packages.ProgramOf("EveryPart");
 

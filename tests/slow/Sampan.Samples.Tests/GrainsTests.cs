@@ -15,7 +15,7 @@ public sealed class GrainsTests(SamplePackages packages)
     private const int Stores = 3;
     private const int Carts = 4;
 
-    private static string Sampan => Path.Combine(RepositoryRoot.Path, "src/Sampan.Cli/bin/Release/net10.0/sampan");
+    private static string Sampan => Path.Combine(RepositoryRoot.Path, "src/Sampan.Cli/bin/Release/net11.0/sampan");
 
     [Fact]
     public async Task Each_store_is_killed_and_the_grains_lose_nothing()

@@ -39,7 +39,7 @@ public sealed class SamplePackages : IAsyncLifetime
 
     /// <summary>Returns the program of a sample, which is given by its folder.</summary>
     public string ProgramOf(string sample) => Path.Combine(
-        _folder, sample, _native.Contains(sample) ? "native" : "bin/Release/net10.0", Path.GetFileName(sample));
+        _folder, sample, _native.Contains(sample) ? "native" : "bin/Release/net11.0", Path.GetFileName(sample));
 
     /// <summary>Returns a new folder for the data of a test.</summary>
     public string NewFolder() => Directory.CreateDirectory(Path.Combine(_folder, Path.GetRandomFileName())).FullName;

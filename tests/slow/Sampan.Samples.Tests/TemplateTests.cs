@@ -98,7 +98,7 @@ public sealed class TemplateTests : IDisposable
     {
         var project = await _packages.CreateAsync(template, Name, _repository, options);
         await _packages.BuildAsync(project, "test", "-warnaserror");
-        var program = Path.Combine(project, "bin", "Debug", "net10.0", Name);
+        var program = Path.Combine(project, "bin", "Debug", "net11.0", Name);
         _program = new SampleProcess(
             program, project, Ports.Take(1)[0], ["--environment", "Development", .. settings]);
         await _program.Started;

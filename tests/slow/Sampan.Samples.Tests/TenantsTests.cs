@@ -64,7 +64,7 @@ public sealed class TenantsTests(SamplePackages packages, ITestOutputHelper outp
     private static async Task<string> ShardsAsync(LocalServer cluster, string command, params string[] arguments)
     {
         using var process = new ChildProcess(
-            Path.Combine(RepositoryRoot.Path, "src/Sampan.Cli/bin/Release/net10.0/sampan"),
+            Path.Combine(RepositoryRoot.Path, "src/Sampan.Cli/bin/Release/net11.0/sampan"),
             ["shards", command, "wallet", $"--endpoints={cluster.Endpoint}", .. arguments]);
         Assert.True(await process.EndAsync() == 0, process.Output);
         return process.Output;

@@ -15,7 +15,7 @@ public sealed class MonthTests : IAsyncLifetime, IDisposable
 {
     private const int TradesPerDayMax = 6;
 
-    private static readonly string _program = $"{RepositoryRoot.Path}/tests/slow/Wallet/bin/Release/net10.0/Wallet";
+    private static readonly string _program = $"{RepositoryRoot.Path}/tests/slow/Wallet/bin/Release/net11.0/Wallet";
 
     private readonly ITestOutputHelper _output;
     private readonly WalletSite _site;
