@@ -8,6 +8,8 @@ data-dir: /var/lib/sampan
 #listen-peer-urls: http://10.0.0.1:2380
 #initial-advertise-peer-urls: http://10.0.0.1:2380
 #initial-cluster: a=http://10.0.0.1:2380,b=http://10.0.0.2:2380,c=http://10.0.0.3:2380
+# With users, these members need certificates. If only members can reach port 2380, you can state this instead.
+#peer-client-cert-auth: false
 
 # The message queue. For clients on this machine only, use 127.0.0.1.
 #listen-kafka-address: 10.0.0.1:9092

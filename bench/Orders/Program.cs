@@ -16,6 +16,7 @@ var options = new SampanOptions
 {
     Store = (ulong)id,
     Stores = Enumerable.Range(1, stores).ToDictionary(one => (ulong)one, one => $"127.0.0.1:{23700 + one}"),
+    Founders = [.. Enumerable.Range(1, stores).Select(one => (ulong)one)],
     DataPath = Path.Combine(args[0], "{Store}"),
     RequestTimeout = TimeSpan.FromMinutes(5),
 };

@@ -37,6 +37,7 @@ internal sealed class IdleStore
             Store = _id,
             Stores = _addresses.Select((address, i) => (Id: (ulong)i + 1, Address: address))
                 .ToDictionary(store => store.Id, store => store.Address),
+            Founders = [.. _addresses.Select((_, i) => (ulong)i + 1)],
             DataPath = _dataPath,
             GroupsMax = Math.Max(_groups, 1400),
         };

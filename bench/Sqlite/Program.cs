@@ -99,6 +99,7 @@ Task<SampanStore[]> StartAsync(int stores, int firstPort) =>
         {
             Store = (ulong)store,
             Stores = Enumerable.Range(1, stores).ToDictionary(id => (ulong)id, id => $"127.0.0.1:{firstPort + id}"),
+            Founders = [.. Enumerable.Range(1, stores).Select(id => (ulong)id)],
             DataPath = Path.Combine(folder, $"{stores}-{store}"),
             RequestTimeout = TimeSpan.FromMinutes(1),
         },

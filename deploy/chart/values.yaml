@@ -93,8 +93,10 @@ networkPolicy:
   # The peers that may reach the client and Kafka ports, besides the pods of the release. The default is its namespace.
   # Your list replaces the default. To keep that namespace, include {podSelector: {}}.
   clients: [{podSelector: {}}]
-  # The peers that may read the metrics.
-  monitoring: [{namespaceSelector: {}}]
+  # The peers that may read the metrics, which have the names of topics and consumer groups. The default is the
+  # namespace of the release. For a Prometheus in the namespace monitoring, use
+  # [{namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: monitoring}}}].
+  monitoring: [{podSelector: {}}]
 
 # Requires the Prometheus Operator.
 serviceMonitor:

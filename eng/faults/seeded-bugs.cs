@@ -133,6 +133,7 @@ static int WorkloadOf(string bug) => bug switch
     ['T', ..] => 20,
     ['M', ..] => 30,
     ['L', '2', ..] => 31,
+    ['H', ..] => 32,
     _ => 0,
 };
 
@@ -343,7 +344,7 @@ internal static class Sources
 
     public const string Hunt = "if (args is [\"hunt\"]) { return Hunter.Run(); }\n";
 
-    // Like Hunter, for the lives of members and of embedded stores.
+    // Like Hunter, for the lives of members, of embedded stores and of handlers.
     public const string LivesHunter = """
         using Sampan.Lives.Tests.Machines;
 
@@ -360,10 +361,12 @@ internal static class Sources
             string? Try(int active, int seed)
             {
                 Sampan.Base.SeededBug.Number = active;
+                Environment.SetEnvironmentVariable("SAMPAN_SEEDED_BUG", $"{active}");
                 Action<World> life = kind switch
                 {
                     30 => Sampan.Lives.Tests.Members.Lifetime.Run,
                     31 => Sampan.Lives.Tests.Deployments.Maintainer.Run,
+                    32 => Sampan.Lives.Tests.Handlers.Shop.Run,
                     _ => Sampan.Lives.Tests.Embedded.Operator.Run,
                 };
                 return World.Run((ulong)seed, life).Failure;

@@ -19,8 +19,10 @@ sealed class Bank(string name)
         await store.WriteAsync(KeyWrite.Put(bank.KeyOf(owner), $"{balance}").IfAbsent());
         app.MapGet("/{account}", async (string account) =>
             BalanceOf(await store.GetAsync(bank.KeyOf(account))) is { } found ? Results.Ok(found) : Results.NotFound());
-        app.MapStep<Transfer, Withdraw>("/withdraw");
-        app.MapStep<Transfer, Deposit>("/deposit");
+
+        // Only this machine reaches the bank. In production, call RequireAuthorization.
+        app.MapStep<Transfer, Withdraw>("/withdraw").AllowAnonymous();
+        app.MapStep<Transfer, Deposit>("/deposit").AllowAnonymous();
         await app.StartAsync();
         return app;
     }

@@ -25,7 +25,7 @@ sealed class PrintJob(Group<Invoices> invoices, Printer printer, ILogger<PrintJo
         // A paused process can believe that it still leads. The printer and the group both refuse its requests.
         while (printer.TryPrint(next, fence: term.Token))
         {
-            await invoices.ProposeAsync(new MarkPrinted(next), term, term.Ended);
+            await invoices.ProposeAsync(new MarkPrinted(next), term.Ended);
             next++;
             // Two invoices a second, so that a reader can watch the job move to another instance.
             await Task.Delay(TimeSpan.FromSeconds(0.5), term.Ended);

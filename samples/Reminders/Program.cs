@@ -15,6 +15,7 @@ var builder = WebApplication.CreateBuilder(args);
 builder.AddSampanServices("reminders");
 builder.Services.AddMessageHandler<Reminder, Mailer>("reminders")
     .Group("mail")
+    .Unordered() // Otherwise, a failed reminder holds back the later ones of its user, and is no dead letter.
     .RetryAfter(TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(2)); // By default, the retries take over an hour.
 
 var app = builder.Build();

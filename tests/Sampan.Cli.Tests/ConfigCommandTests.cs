@@ -38,7 +38,8 @@ public sealed class ConfigCommandTests(SharedClusters clusters) : IDisposable
         Assert.Contains(
             "Main release: 1. Rollout: release 2 for instance=two.\n", await RunAsync("status", "orders"),
             StringComparison.Ordinal);
-        Assert.Equal("Release 2 of orders is for 50 %.\n", await RunAsync("set", "orders", "--percent", "50"));
+        Assert.Equal(
+            "Release 2 of orders is for 50 %.\n", await RunAsync("set", "orders", "--percent", "50", "--label", "*"));
         Assert.Equal(
             "Release 2 of orders is for all instances; 1 of 1 use it.\n", await RunAsync("promote", "orders"));
         Assert.Equal("2", program["A"]);

@@ -99,7 +99,7 @@ public sealed class GroupCommandTests : IDisposable
             var unknown = await CommandRun.OfAsync(["group", "9", "save", path, .. endpoint]);
             Assert.Contains("There is no group 9", unknown.Error, StringComparison.Ordinal);
             Assert.Equal([path], Directory.GetFiles(_folder));
-            Assert.Empty((await CommandRun.OfAsync(["group", "2", "save", second, .. endpoint])).Error);
+            Assert.Empty((await CommandRun.OfAsync(["group", "2", "save", second, "--local", .. endpoint])).Error);
         }
 
         string[] restore = ["group", "restore", path, "--data-path", Path.Combine(_folder, "new", "store-{Store}")];

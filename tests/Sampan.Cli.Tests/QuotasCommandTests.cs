@@ -20,7 +20,7 @@ public sealed class QuotasCommandTests(SharedClusters clusters)
         Assert.Equal("No application has used a quota.\n", await RunAsync());
         var builder = Host.CreateEmptyApplicationBuilder(new HostApplicationBuilderSettings
         {
-            Args = ["--Q:api:Permits=3", "--Q:api:Window=1h", "--Q:load:PerSecond=50"],
+            Args = ["--Q:api:Permits=3", "--Q:api:Window=1h", "--Q:api:Partitions=3", "--Q:load:PerSecond=50"],
         });
         builder.Services.AddEtcdClient($"http://{_endpoint}", options => options.Root = "/used")
             .AddSampanQuotas(builder.Configuration.GetSection("Q"));
@@ -33,7 +33,7 @@ public sealed class QuotasCommandTests(SharedClusters clusters)
         }
 
         await Poll.UntilContainsAsync("50 per second", () => RunAsync());
-        Assert.Matches(@"(?s)│ api +│ 3 in 01:00:00 +│ 2 +│ 2 +│.*│ load .*instances: 1", await RunAsync());
+        Assert.Matches(@"(?s)│ api +│ 3 in 01:00:00[^│]*│ 2 +│ 2 +│.*│ load .*instances: 1", await RunAsync());
         Assert.Matches(@"(?s)│ ann +│ 3 +│.*│ bob +│ 1 +│", await RunAsync("list", "API"));
         Assert.Equal("sampan: The quota api has no partition cy.\n", await RunAsync("reset", "api", "cy"));
         Assert.StartsWith("sampan: There is no quota ap.", await RunAsync("reset", "ap"), StringComparison.Ordinal);
@@ -41,7 +41,18 @@ public sealed class QuotasCommandTests(SharedClusters clusters)
         Assert.Equal("The permits of ann in api are reset.\n", await RunAsync("reset", "api", "ann"));
         await Poll.UntilAsync(async () => (await api.AcquireAsync("ann", 3)).IsAcquired);
         Assert.False((await api.AcquireAsync("bob", 3)).IsAcquired);
+
+        // The key-value store counts the fourth partition.
+        await Poll.UntilAsync(async () => (await api.AcquireAsync("cy")).IsAcquired);
+        await Poll.UntilContainsAsync("3 and more", () => RunAsync());
+        await Poll.UntilAsync(async () => (await api.AcquireAsync("dee", 2)).IsAcquired);
+        Assert.Matches(@"(?s)│ ann +│ 3 +│.*│ dee +│ 2 +│.*│ bob +│ 1 +│", await RunAsync("list", "api"));
+        Assert.Equal("sampan: The quota api has no partition eve.\n", await RunAsync("reset", "api", "eve"));
+        Assert.Equal("The permits of dee in api are reset.\n", await RunAsync("reset", "api", "dee"));
+        await Poll.UntilAsync(async () => (await api.AcquireAsync("dee", 3)).IsAcquired);
+
         await RunAsync("reset", "api");
+        await Poll.UntilAsync(async () => (await api.AcquireAsync("dee", 3)).IsAcquired);
         await Poll.UntilAsync(async () => (await api.AcquireAsync("bob", 3)).IsAcquired);
         await Poll.UntilAsync(async () => (await api.AcquireAsync(string.Empty, 3)).IsAcquired);
         await host.StopAsync();

@@ -18,7 +18,8 @@ public sealed class StatusCommandTests : IDisposable
         await using var store = await RunningStore.StartAsync(Path.Combine(_folder, "data"));
         var before = await CommandRun.OfAsync("status", "--endpoints", store.Endpoint, "--user", "root:secret");
         Assert.Equal((0, string.Empty), (before.Code, before.Error));
-        Assert.EndsWith("╯\n", before.Output, StringComparison.Ordinal);
+        var note = $"╯\nnote: Alarms are only logged on {store.Endpoint}. Set alarm-file.\n";
+        Assert.EndsWith(note, before.Output, StringComparison.Ordinal);
         await CommandRun.OfAsync("alarms", "raise", "disk", "Disk\u001bfull", "--endpoints", store.Endpoint);
         await AddUsersAsync(store.Endpoint);
 
@@ -33,7 +34,7 @@ public sealed class StatusCommandTests : IDisposable
             Assert.Equal((0, string.Empty), (run.Code, run.Error));
             Assert.Contains("│ leader │", run.Output, StringComparison.Ordinal);
             Assert.EndsWith(
-                user is "root" ? "╯\nAlarm disk: Disk full\n" : "cannot be read: etcdserver: permission denied\n",
+                user is "root" ? $"{note}Alarm disk: Disk full\n" : "cannot be read: etcdserver: permission denied\n",
                 run.Output,
                 StringComparison.Ordinal);
         }

@@ -11,6 +11,7 @@ public sealed class LivesTests(Simulator simulator)
     [Theory]
     [InlineData("embedded")]
     [InlineData("members")]
+    [InlineData("handlers")]
     public async Task A_seed_repeats_exactly_in_another_process(string kind)
     {
         using var other = new Simulator();
@@ -30,6 +31,7 @@ public sealed class LivesTests(Simulator simulator)
     [InlineData("releases", 4)]
     [InlineData("ledger", 6)]
     [InlineData("outbox", 2)]
+    [InlineData("handlers", 6)]
     [InlineData("members", 1)]
     [Trait("Part", "seeds")]
     public async Task A_cluster_is_like_a_new_one_after_each_event(string kind, int lives)

@@ -14,7 +14,8 @@ internal static class Program
     {
         "members" => Lifetime.Run,
         "ledger" => Ledger.Run,
-        "outbox" => Outbox.Run,
+        "outbox" => Members.Outbox.Run,
+        "handlers" => Handlers.Shop.Run,
         "deployments" => Deployments.Deployer.Run,
         "releases" => Deployments.Maintainer.Run,
         "disk" => Operator.RunOnDisk,

@@ -206,5 +206,7 @@ peer-cert-file: /run/sampan/tls/tls.crt
 peer-key-file: /run/sampan/tls/tls.key
 peer-trusted-ca-file: /run/sampan/tls/ca.crt
 peer-cert-allowed-hostname: {{ $domain }}
+{{- else }}
+peer-client-cert-auth: "false"
 {{- end }}
 {{- end }}

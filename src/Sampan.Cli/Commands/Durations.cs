@@ -15,11 +15,8 @@ internal static class Durations
     /// <summary>
     /// Parses a duration that can be added to or subtracted from the present time; null if it is something else.
     /// </summary>
-    /// <remarks>These durations decide when data is deleted, so <c>6M</c> is refused: it can mean months.</remarks>
     public static TimeSpan? TryParse(string text) =>
-        !text.TrimEnd().EndsWith('M') && Quantities.ParseDuration(text) is { TotalDays: >= 0 and <= 100_000 } time
-            ? time
-            : null;
+        Quantities.ParseDuration(text) is { TotalDays: >= 0 and <= 100_000 } time ? time : null;
 
     /// <summary>Creates an option for a time of up to 36,500 days, or also for <c>never</c>, which is 0.</summary>
     public static Option<TimeSpan?> Option(string name, string description, bool allowsNever = false) => new(name)

@@ -11,6 +11,7 @@ namespace Sampan.Cli.Config;
 internal sealed class ConfigSetCommand
 {
     private const int PercentMax = 100;
+    private const string AnyLabel = "*";
 
     private const string NoArgument = "--secret takes only a name, such as Db:Password, because other users can see "
         + "arguments; type the value when asked, or pass it on standard input.";
@@ -26,7 +27,7 @@ internal sealed class ConfigSetCommand
     {
         Description = "Rolls the release out to the instances with this label, such as version=1.5.0.",
         HelpName = "name=value",
-        CustomParser = parsed => Pairs(parsed, "a label"),
+        CustomParser = parsed => parsed.Tokens is [{ Value: AnyLabel }] ? [AnyLabel] : Pairs(parsed, "a label"),
     };
 
     private readonly Option<string?> _note = new("--note")
@@ -61,7 +62,8 @@ internal sealed class ConfigSetCommand
             "Changes values for all instances, or for the instances of a rollout.",
             """
             To change which instances take part in a running rollout, pass --percent or
-            --label without any values.
+            --label without any values. The option that you omit keeps its value, and
+            --label '*' removes the labels.
 
             Examples:
               sampan config set orders Payments:Timeout=00:00:05 --note "bank is slow"
@@ -236,16 +238,21 @@ internal sealed class ConfigSetCommand
             return;
         }
 
-        var rollout = RolloutOf(parsed) ?? throw new PublishException(
-            $"Nothing to change: write a value, as in `sampan config set {document.Name} Payments:Timeout=00:00:05`.");
-        var release = await document.Publisher.ChangeRolloutAsync(rollout, document.Cancellation);
-        await document.SayAsync($"Release {release} of {document.Name} is for {rollout}.");
+        if (!StatesRollout(parsed))
+        {
+            throw new PublishException("Nothing to change: write a value, as in "
+                + $"`sampan config set {document.Name} Payments:Timeout=00:00:05`.");
+        }
+
+        var rollout = await document.Publisher.ChangeRolloutAsync(
+            running => WithStated(running, parsed), document.Cancellation);
+        await document.SayAsync($"Release {rollout.Release} of {document.Name} is for {rollout}.");
     }
 
     private async Task PublishAsync(
         ConfigDocument document, ParseResult parsed, string? secret, Action<DocumentDraft> change)
     {
-        var rollout = RolloutOf(parsed);
+        var rollout = StatesRollout(parsed) ? WithStated(new Rollout(), parsed) : null;
         var plain = secret is null ? string.Empty : await AskAsync(document, secret);
         string? before = null;
         var (release, changed) = await document.Publisher.ChangeAsync(
@@ -284,12 +291,22 @@ internal sealed class ConfigSetCommand
             : $"Release {release} of {document.Name} is for {rollout}. See `sampan config status {document.Name}`.");
     }
 
-    private Rollout? RolloutOf(ParseResult parsed)
+    private bool StatesRollout(ParseResult parsed) =>
+        parsed.GetValue(_percent) is not null || parsed.GetValue(_labels) is [_, ..];
+
+    // An omitted option keeps its value. Otherwise, a new percentage would also reach instances without the label.
+    private Rollout WithStated(Rollout before, ParseResult parsed)
     {
-        var percent = parsed.GetValue(_percent);
-        var labels = (parsed.GetValue(_labels) ?? []).Select(Split).ToList();
-        var rollout = new Rollout { Percent = percent ?? PercentMax };
-        labels.ForEach(label => rollout.Labels[label.Key] = label.Value);
-        return percent is null && labels.Count == 0 ? null : rollout;
+        var rollout = before with { Percent = parsed.GetValue(_percent) ?? before.Percent };
+        if (parsed.GetValue(_labels) is [_, ..] labels)
+        {
+            rollout = rollout with { Labels = new(StringComparer.Ordinal) };
+            foreach (var (name, value) in labels.Where(label => label is not AnyLabel).Select(Split))
+            {
+                rollout.Labels[name] = value;
+            }
+        }
+
+        return rollout;
     }
 }

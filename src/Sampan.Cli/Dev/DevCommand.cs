@@ -98,6 +98,7 @@ internal static class DevCommand
                 .Select(other => $"{NameOf(other)}={Url(port + offsets[other] + 1)}")),
             ["initial-cluster-token"] = Token,
             ["enable-ui"] = "true",
+            ["first-backup-within"] = "0",
             // An application that is written for a larger cluster also runs against this one.
             [KafkaSettings.RequireReplicas] = "false",
         };

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Globalization;
 using Sampan.Cli.Commands;
+using Sampan.Cli.KeyValues;
 using Sampan.Io;
 using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
@@ -224,9 +225,10 @@ internal static class GroupCommand
         {
             Description = "The file to write. An existing file is replaced only after the new one is complete.",
         };
-        var command = new Command("save", "Backs up the group to a file. Needs no majority, and does not block writes.")
+        var local = new LocalOption();
+        var command = new Command("save", "Backs up the group to a file. Does not block writes.")
         {
-            file,
+            file, local,
         };
         command.SetAction((parsed, cancellation) => RunAsync(
             target,
@@ -239,7 +241,7 @@ internal static class GroupCommand
                 try
                 {
                     using var backup = new NewBackup(new OsFileSystem(), path);
-                    await foreach (var part in group.ReadBackupAsync(cancellation))
+                    await foreach (var part in group.ReadBackupAsync(local.Of(parsed), cancellation))
                     {
                         backup.Write(part.Span);
                     }

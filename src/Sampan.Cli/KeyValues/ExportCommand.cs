@@ -82,8 +82,7 @@ internal static class ExportCommand
         catch (RaftException refusal) when (refusal.Code == RaftErrorCode.AccessDenied)
         {
             // If the user may not read the keys either, only that is reported.
-            await client.KeyValues().ScanAsync(prefix, cancellation: cancellation)
-                .AnyAsync(cancellation);
+            await client.KeyValues().ScanAsync(prefix, ReadConsistency.PageByPage, cancellation).AnyAsync(cancellation);
             await warnings.WriteLineAsync("The rules are not saved: reading them needs the role root.");
             return [];
         }
@@ -102,7 +101,7 @@ internal static class ExportCommand
         {
             var advice = failure.Code == RaftErrorCode.Busy
                 ? "Try again later."
-                : "To save the keys that are available, use `sampan kv scan --with-expiry`.";
+                : "To save the keys that are available, use `sampan kv scan --with-expiry --page-by-page`.";
             throw new IOException(
                 $"The keys cannot be read at one point in time: {failure.Message.TrimEnd('.')}. {advice}", failure);
         }

@@ -78,6 +78,9 @@ internal static class ImportCommand
     {
         try
         {
+            // This needs the role root. Other users would not find all regions.
+            await PlacementAccess.GroupOf(client).ReadAsync(new ListRules(), cancellation);
+
             // An unused store that gets sequences replaces their store, which can have continued after the export.
             var highest = await client.KeyValues().Revisions.ReadHighestAsync(cancellation);
             var begin = new BeginImport { Revision = highest == 0 && file.HasNumbers ? null : highest };
@@ -114,7 +117,7 @@ internal static class ImportCommand
 
         // A file from a test cluster must not reduce the copies of keys that are in use.
         if (missing.Length > 0 && !isRequested
-            && await client.KeyValues().ScanAsync(default, default(Bytes), cancellation: cancellation)
+            && await client.KeyValues().ScanAsync(default, default(Bytes), ReadConsistency.PageByPage, cancellation)
                 .AnyAsync(cancellation))
         {
             await warnings.WriteLineAsync(

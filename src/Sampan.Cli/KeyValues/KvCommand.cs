@@ -144,6 +144,7 @@ internal static class KvCommand
     {
         var prefix = KeyArguments.Prefix();
         var local = new LocalOption();
+        var pages = new PageByPageOption();
         var command = new ExplainedCommand(
             "count",
             "Counts keys.",
@@ -152,11 +153,11 @@ internal static class KvCommand
               sampan kv count user/
             """)
         {
-            prefix, local,
+            prefix, local, pages,
         };
         command.SetAction((parsed, cancellation) => connection.RunStoreAsync(parsed, async store =>
         {
-            var count = await store.CountAsync(parsed.GetValue(prefix), local.Of(parsed), cancellation);
+            var count = await store.CountAsync(parsed.GetValue(prefix), pages.Of(parsed, local), cancellation);
             return await SayAsync(parsed, count.ToString(CultureInfo.InvariantCulture));
         }));
         return command;

@@ -22,6 +22,7 @@ internal static class ScanCommand
             Description = "Prints a line with the expiry time before each key that expires, which `import` reads.",
         };
         var local = new LocalOption();
+        var pages = new PageByPageOption();
         var command = new ExplainedCommand(
             "scan",
             "Lists keys and values in key order.",
@@ -34,15 +35,19 @@ internal static class ScanCommand
               sampan kv scan --from order/5 --to order/6 --limit 100 --keys-only
             """)
         {
-            prefix, from, to, limit, isKeysOnly, hasExpiry, local,
+            prefix, from, to, limit, isKeysOnly, hasExpiry, local, pages,
         };
         command.SetAction((parsed, cancellation) => connection.RunStoreAsync(parsed, async store =>
         {
             var (start, end) = Narrow(parsed.GetValue(prefix), parsed.GetValue(from), parsed.GetValue(to));
+            var consistency = pages.Of(parsed, local);
+
+            // One more key shows whether the limit cuts the list short.
+            var wanted = parsed.GetValue(limit) is > 0 and < int.MaxValue and var most ? most + 1 : int.MaxValue;
             var keys = parsed.GetValue(isKeysOnly) && !parsed.GetValue(hasExpiry)
-                ? store.ScanKeysAsync(start, end, local.Of(parsed), cancellation)
+                ? store.ScanKeysAsync(start, end, consistency, cancellation).Take(wanted)
                     .Select(key => new KeyValue(key, "", 0))
-                : store.ScanAsync(start, end, local.Of(parsed), cancellation);
+                : store.ScanAsync(start, end, consistency, cancellation).Take(wanted);
             await WriteAsync(
                 keys, parsed.GetValue(limit), parsed.GetValue(isKeysOnly), parsed.GetValue(hasExpiry),
                 parsed.InvocationConfiguration);

@@ -10,6 +10,16 @@ internal static class StatusAlarms
 
     private static readonly TimeSpan _requestTimeout = TimeSpan.FromSeconds(1);
 
+    /// <summary>Writes a line if some members send no alarms while they lead.</summary>
+    public static async Task WriteMissingFilesAsync(TextWriter output, string[] members)
+    {
+        if (members.Length > 0)
+        {
+            var names = PlainText.Line(string.Join(", ", members.Distinct(StringComparer.Ordinal)));
+            await Running.WriteLineAsync(output, $"note: Alarms are only logged on {names}. Set alarm-file.");
+        }
+    }
+
     /// <summary>Writes a line for each of the first alarms that repeat no problem, or why they are unknown.</summary>
     public static async Task WriteAsync(
         TextWriter output,

@@ -101,6 +101,8 @@ internal static class StatusCommand
                 await Running.WriteLineAsync(console.Output, problem.Line);
             }
 
+            await StatusAlarms.WriteMissingFilesAsync(
+                console.Output, [.. rows.Where(row => row.List.LacksAlarmFile).Select(row => row["endpoint"])]);
             if (endpoints.Where((_, i) => rows[i].HasLeader).ToArray() is [_, ..] readable)
             {
                 await StatusAlarms.WriteAsync(console.Output, readable, tls, user, causes, cancellation);
@@ -134,6 +136,7 @@ internal static class StatusCommand
             ["version"] = row["version"],
             ["healthy"] = row.Failure.Length == 0,
             ["reason"] = row.Failure,
+            ["lacksAlarmFile"] = row.List.LacksAlarmFile,
         });
         var status = new JsonObject
         {
@@ -156,6 +159,10 @@ internal static class StatusCommand
         try
         {
             var headers = await logIn(channel);
+
+            // Only a user with the right gets the names of topics in the list of problems.
+            lists.DefaultRequestHeaders.Authorization =
+                headers.GetValue("token") is { } token ? new("Bearer", token) : null;
             CallOptions Options() => OptionsOf(headers, cancellation);
             var status = await channel.CallAsync<StatusRequest, StatusResponse>(new StatusRequest(), Options());
             var problem = await ProblemAsync(channel, http, Options());

@@ -18,6 +18,9 @@ internal sealed class StatusList(JsonObject? json)
     /// <summary>Identifies the process of the member; null if the server sends no list.</summary>
     public string? Process => json?["process"]?.ToString();
 
+    /// <summary>Whether the member states that it has no setting <c>alarm-file</c>.</summary>
+    public bool LacksAlarmFile => $"{json?["hasAlarmFile"]}" is "false";
+
     /// <summary>The margins for a terminal: one line for all parts that have the same.</summary>
     public IEnumerable<string> MarginLines => Parts.GroupBy(DescribeMargin, StringComparer.Ordinal)
         .Select(same => PlainText.Line($"{same.Key}: {string.Join(", ", same.Select(part => part["part"]))}"));

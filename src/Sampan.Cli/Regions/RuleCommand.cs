@@ -68,11 +68,11 @@ internal static class RuleCommand
             values.KeepTogether);
         var command = new ExplainedCommand(
             "set",
-            "Creates or replaces the placement rule for a prefix.",
+            "Creates or changes the placement rule for a prefix.",
             """
-            The rule inherits each option that you omit from the rule with the next shorter
-            prefix. The defaults apply if no rule states a value. The zone '*' means any.
-            The rule of all keys keeps its number of voters unless you give --voters.
+            An existing rule keeps each option that you omit. A new rule inherits these
+            options from the rule with the next shorter prefix. The defaults apply if no
+            rule states a value. The zone '*' means any.
 
             Example:
               sampan rule set account/ --voters 5 --keep-together 2
@@ -104,36 +104,30 @@ internal static class RuleCommand
     }
 
     private static async Task<int> SetAsync(
-        ParseResult parsed, SampanClient client, PlacementRule rule, CancellationToken cancellation)
+        ParseResult parsed, SampanClient client, PlacementRule stated, CancellationToken cancellation)
     {
         var console = parsed.InvocationConfiguration;
-        if (rule.FindProblem() is { } problem)
+
+        // Wrong values are refused before connecting. A learner zone may belong to learners that the rule has.
+        var withLearner = new PlacementRule { Prefix = stated.Prefix, Learners = 1 };
+        if (RuleChange.Apply(withLearner, stated).FindProblem() is { } problem)
         {
             return await Running.FailAsync(console, $"--{problem}.");
         }
 
         var placement = await PlacementAccess.OpenAsync(client, cancellation);
         var rules = await placement.ReadAsync(new ListRules(), cancellation);
-
-        // The rule of all keys has none to inherit from. A change of its zones must not cost it voters.
-        if (rule is { Prefix: [] } && rule.Inherited.HasFlag(RuleValues.Voters) && rules is [{ Prefix: [] } all, ..])
+        var before = Array.Find(rules, other => other.Prefix.AsSpan().SequenceEqual(stated.Prefix));
+        var rule = before is null ? stated : RuleChange.Apply(before, stated);
+        if (rule.FindProblem() is { } conflict)
         {
-            rule = new PlacementRule
-            {
-                Prefix = [],
-                Voters = all.Voters,
-                VoterZones = rule.VoterZones,
-                LeaderZone = rule.LeaderZone,
-                Learners = rule.Learners,
-                LearnerZone = rule.LearnerZone,
-                KeepTogether = rule.KeepTogether,
-            };
+            return await Running.FailAsync(console, $"--{conflict}.");
         }
 
         var isNew = await placement.SetRuleAsync(rule, cancellation);
         var lack = LackOf(rule.InheritFrom(rules), placement);
         return await RegionCommand.SayAsync(
-            parsed, $"{(isNew ? "Set" : "Replaced")} the rule of {TextOf(rule.Prefix)}.{lack}");
+            parsed, $"{(isNew ? "Set" : "Changed")} the rule of {TextOf(rule.Prefix)}.{lack}");
     }
 
     // Members can be added later, so such a rule is accepted.

@@ -14,7 +14,7 @@ internal static class InboxScanCommand
 {
     // The UUID of a saga begins with its start. The step of a message has a dot between its topic and its group.
     private const string IsOfSaga =
-        @"saga ~ '^[0-9a-f]{8}-[0-9a-f]{4}-7[0-9a-f-]{21}$' AND step ~ '^[\w-]+(\.\d+)?(\.confirm)?$'";
+        @"saga ~ '^[0-9a-f]{8}-[0-9a-f]{4}-7[0-9a-f-]{21}$' AND step ~ '^[\w-]+(\.\d+)?(\.confirm)?(/@\w+)?$'";
 
     // The clock of an application can be behind that of the cluster.
     private static readonly TimeSpan _margin = TimeSpan.FromMinutes(1);

@@ -20,24 +20,31 @@ internal static class GrantCommand
         var user = new Option<string?>("--to") { Description = "The user; by default SERVICE.", HelpName = "user" };
         var sent = Many("--send", "topic", "A topic that the service sends to.");
         var handled = Many("--handle", "topic[:group]", "A topic that the service has a handler for.");
-        var keys = Many("--keys", "prefix", "A prefix in the key-value store, such as cache/.");
+        var keys = Many("--keys", "prefix", "A prefix in the key-value store, such as account/.");
         var maps = Many("--tenants", "map", "A shard map in which the service adds and changes tenants.");
+        var documents = Many("--config", "document", "Another document that the service reads, such as shards-crm.");
+        var sagas = Many("--saga", "name", "A saga that another service has too, or that has stored data.");
+        var schedulers = Many("--scheduler", "name", "The same for a scheduler with another name than SERVICE.");
+        var locks = Many("--lock", "prefix", "The beginning of the names of further locks.");
         var prefix = new Option<string?>("--topic-prefix") { Description = "Its TopicPrefix.", HelpName = "prefix" };
         var command = new ExplainedCommand(
             "grant",
             "Gives the user of a service its permissions.",
             """
-            Creates the role SERVICE, and gives it to the user. The role allows configuration,
-            discovery, locks, jobs, rate limits, sagas and alarms, and what the options name.
+            Creates the role SERVICE, and gives it to the user. The role allows discovery, rate
+            limits, alarms, what the options name, and what is the service's own: its document
+            and `shared`, its cache and scheduler, and the locks whose names begin with SERVICE/.
+            At its start, the service also gets the sagas, schedulers and leader services that
+            it declares, if they are new.
             Create the user first, with `etcdctl user add`. The command only adds permissions,
             so you can run it again. It needs the role root.
 
             Examples:
               sampan grant orders
-              sampan grant wallet --send payments --handle payments --keys cache/ --tenants crm
+              sampan grant wallet --send payments --handle payments --tenants crm
             """)
         {
-            service, user, sent, handled, keys, maps, prefix,
+            service, user, sent, handled, keys, maps, documents, sagas, schedulers, locks, prefix,
         };
         connection.AddTo(command);
         command.SetAction((parsed, cancellation) => connection.RunAsync(parsed, cluster => GrantAsync(
@@ -49,6 +56,10 @@ internal static class GrantCommand
                 Handled = parsed.GetValue(handled) ?? [],
                 Keys = parsed.GetValue(keys) ?? [],
                 Maps = parsed.GetValue(maps) ?? [],
+                Documents = parsed.GetValue(documents) ?? [],
+                Sagas = parsed.GetValue(sagas) ?? [],
+                Schedulers = parsed.GetValue(schedulers) ?? [],
+                Locks = parsed.GetValue(locks) ?? [],
                 TopicPrefix = parsed.GetValue(prefix) ?? string.Empty,
             },
             parsed.GetValue(user) ?? parsed.GetRequiredValue(service),

@@ -53,17 +53,61 @@ internal static class QuotasCommand
                 }
 
                 await ShowAsync(console.Output, quotas);
-                if (name is not null && quotas[0].Partitions.Count > 0)
+                if (name is null)
                 {
-                    var table = Printing.Table("partition", "used");
-                    quotas[0].Partitions.Take(PartitionsShownMax).ToList()
-                        .ForEach(one => table.AddTexts(one.Name, $"{one.Used}"));
-                    Printing.Console(console.Output).Write(table);
+                    return 0;
                 }
 
-                return 0;
+                if (quotas[0].Overflow is not { } marker)
+                {
+                    ShowBusiest(console.Output, quotas[0].Partitions);
+                    return 0;
+                }
+
+                return await connection.RunStoreAsync(parsed, async store =>
+                {
+                    var prefix = new QuotaKeys(cluster.Connection.Root, quotas[0].Name).PrefixOf(marker);
+                    var further = await FindBusiestAsync(store, prefix, cluster.Time, cancellation);
+                    ShowBusiest(console.Output, [.. quotas[0].Partitions, .. further]);
+                    return 0;
+                });
             }));
         return command;
+    }
+
+    // The key-value store can have millions of partitions, so only the busiest ones are kept.
+    private static async Task<IEnumerable<(string Name, long Used)>> FindBusiestAsync(
+        KeyValueStore store, string prefix, TimeProvider time, CancellationToken cancellation)
+    {
+        var now = time.GetUtcNow().ToUnixTimeMilliseconds();
+        var busiest = new PriorityQueue<string, long>();
+        await foreach (var key in store.ScanAsync(prefix, cancellation: cancellation))
+        {
+            var record = PermitRecord.Parse(key.Value.Span);
+            busiest.Enqueue(record.Partition ?? string.Empty, record.CountAt(now));
+            if (busiest.Count > PartitionsShownMax)
+            {
+                busiest.Dequeue();
+            }
+        }
+
+        return busiest.UnorderedItems.Where(one => one.Priority > 0).Select(one => (one.Element, one.Priority));
+    }
+
+    private static void ShowBusiest(TextWriter output, IReadOnlyList<(string Name, long Used)> partitions)
+    {
+        if (partitions.Count == 0)
+        {
+            return;
+        }
+
+        var table = Printing.Table("partition", "used");
+        foreach (var (name, used) in partitions.OrderByDescending(one => one.Used).Take(PartitionsShownMax))
+        {
+            table.AddTexts(name, $"{used}");
+        }
+
+        Printing.Console(output).Write(table);
     }
 
     private static async Task ShowAsync(TextWriter output, List<QuotaUse> quotas)
@@ -83,7 +127,7 @@ internal static class QuotasCommand
                 quota.Demands.Count > 0
                     ? $"{quota.Demands.Sum()} requested per second, instances: {quota.Demands.Count}"
                     : $"{quota.Used}",
-                $"{quota.Partitions.Count}");
+                quota.Overflow is null ? $"{quota.Partitions.Count}" : $"{quota.Partitions.Count} and more");
         }
 
         Printing.Console(output).Write(table);
@@ -109,16 +153,36 @@ internal static class QuotasCommand
                 }
 
                 var only = parsed.GetValue(partition);
-                if (!await found.ResetAsync(cluster.Connection, only, cancellation))
+                if (await found.ResetAsync(cluster.Connection, only, cancellation))
                 {
-                    return await Running.FailAsync(console, $"The quota {name} has no partition {only}.");
+                    return await ReportResetAsync(console, name, only, isFound: true);
                 }
 
-                await Running.WriteLineAsync(
-                    console.Output, PlainText.Line($"The permits of {only ?? "all callers"} in {name} are reset."));
-                return 0;
+                if (only is null || found.Overflow is not { } marker)
+                {
+                    return await ReportResetAsync(console, name, only, isFound: false);
+                }
+
+                var key = new QuotaKeys(cluster.Connection.Root, found.Name).Of(only, marker);
+                return await connection.RunStoreAsync(
+                    parsed,
+                    async store =>
+                        await ReportResetAsync(console, name, only, await store.DeleteAsync(key, cancellation)));
             }));
         return command;
+    }
+
+    private static async Task<int> ReportResetAsync(
+        InvocationConfiguration console, string name, string? partition, bool isFound)
+    {
+        if (!isFound)
+        {
+            return await Running.FailAsync(console, $"The quota {name} has no partition {partition}.");
+        }
+
+        await Running.WriteLineAsync(
+            console.Output, PlainText.Line($"The permits of {partition ?? "all callers"} in {name} are reset."));
+        return 0;
     }
 
     private static Task<int> FailAsync(InvocationConfiguration console, string name) =>

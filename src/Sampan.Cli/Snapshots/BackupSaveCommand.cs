@@ -199,14 +199,14 @@ internal static class BackupSaveCommand
             return 0;
         }
 
-        var due = (Durations.Now + limit).ToString("u", CultureInfo.InvariantCulture);
+        // Without the key, a cluster with several members would expect its first backup.
+        var end = limit == TimeSpan.Zero ? DateTimeOffset.MaxValue : Durations.Now + limit;
+        var due = end.ToString("u", CultureInfo.InvariantCulture);
         var known = await cluster.ReadAsync(EtcdRange.Key(BackupContents.DueKey), default);
         var revision = known.Find(BackupContents.DueKey)?.ModRevision ?? 0;
 
         // If the revision has changed, another backup has just set the time.
-        var change = limit == TimeSpan.Zero
-            ? new EtcdTransaction().Delete(BackupContents.DueKey, revision)
-            : new EtcdTransaction().Put(BackupContents.DueKey, due, revision);
+        var change = new EtcdTransaction().Put(BackupContents.DueKey, due, revision);
         await cluster.WriteAsync(change, CancellationToken.None);
         await alarms.EndAllAsync(BackupContents.Alarm);
         if (omissions is [var omission, ..])

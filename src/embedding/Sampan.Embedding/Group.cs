@@ -32,6 +32,7 @@ public sealed class Group<TState>
     private readonly StreamClient<TState> _client;
     private readonly RequestRetries _retries;
     private readonly RequestMeter _meter;
+    private readonly CurrentTerm _term;
 
     /// <summary>
     /// The only group of a store with this kind of state. Dependency injection uses it; other code calls
@@ -48,6 +49,7 @@ public sealed class Group<TState>
         _client = shared._client;
         _retries = shared._retries;
         _meter = shared._meter;
+        _term = shared._term;
     }
 
     internal Group(GroupId group, SampanStore store, CommandSet<TState> commands)
@@ -62,6 +64,7 @@ public sealed class Group<TState>
         };
         _client = new StreamClient<TState>(commands, stream);
         _meter = store.Meter;
+        _term = new CurrentTerm();
     }
 
     /// <summary>
@@ -77,7 +80,7 @@ public sealed class Group<TState>
     /// </summary>
     public ValueTask<TResult> ProposeAsync<TResult>(
         ICommand<TState, TResult> command, CancellationToken cancellation = default) =>
-        SendAsync(command, id: null, term: null, cancellation);
+        SendAsync(command, id: null, _term.Token, cancellation);
 
     /// <summary>
     /// Replicates a command that can be retried by any process. If the group remembers the ID, it returns the first
@@ -90,12 +93,13 @@ public sealed class Group<TState>
         ICommand<TState, TResult> command, CommandId id, CancellationToken cancellation = default)
     {
         ArgumentNullException.ThrowIfNull(id);
-        return SendAsync(command, id, term: null, cancellation);
+        return SendAsync(command, id, _term.Token, cancellation);
     }
 
     /// <summary>
     /// Replicates a command of work for a leader (<see cref="LeadAsync"/>). It is refused, with the outcome
-    /// <see cref="RequestOutcome.NotApplied"/>, if another leader was elected since this term began.
+    /// <see cref="RequestOutcome.NotApplied"/>, if another leader was elected since this term began. Inside the work,
+    /// commands have its term without this argument.
     /// </summary>
     public ValueTask<TResult> ProposeAsync<TResult>(
         ICommand<TState, TResult> command, LeaderTerm term, CancellationToken cancellation = default) =>
@@ -131,9 +135,15 @@ public sealed class Group<TState>
             static (request, ended) => request.Group.ReadOnceAsync(request.Read, request.Consistency, ended),
             cancellation);
 
-    /// <inheritdoc cref="SampanStore.SaveAsync"/>
+    /// <inheritdoc cref="SampanStore.SaveAsync(ulong, string, CancellationToken)"/>
+    // Otherwise a call with the token `default` would be ambiguous.
+    [OverloadResolutionPriority(1)]
     public Task SaveAsync(string path, CancellationToken cancellation = default) =>
         _store.SaveAsync(_group.Value, path, cancellation);
+
+    /// <inheritdoc cref="SampanStore.SaveAsync(ulong, string, ReadConsistency, CancellationToken)"/>
+    public Task SaveAsync(string path, ReadConsistency consistency, CancellationToken cancellation = default) =>
+        _store.SaveAsync(_group.Value, path, consistency, cancellation);
 
     /// <summary>
     /// Asks all members, and returns the status of the group with <see cref="GroupStatus.Members"/>. It needs no
@@ -173,12 +183,13 @@ public sealed class Group<TState>
     /// goes to the caller. After a request has failed for a passing reason, such as a time-out, the work begins again.
     /// </summary>
     /// <remarks>
-    /// A paused process can believe that it still leads while another one does. So pass <see cref="LeaderTerm.Token"/>
-    /// to every service that the work changes, which refuses smaller tokens, and use
-    /// <see cref="ProposeAsync{TResult}(ICommand{TState, TResult}, LeaderTerm, CancellationToken)"/> for commands.
+    /// A paused process can believe that it still leads while another one does. So this group refuses the commands of
+    /// the work after another leader was elected. Pass <see cref="LeaderTerm.Token"/> to every other service that the
+    /// work changes, which refuses smaller tokens.
     /// </remarks>
     public Task LeadAsync(Func<LeaderTerm, Task> work, CancellationToken stopping) =>
-        LeaderWork.RunAsync(_channel, _retries, LeaderWork.Repeated(work, _group, _store.Host), stopping);
+        LeaderWork.RunAsync(
+            _channel, _retries, LeaderWork.Repeated(term => _term.RunAsync(work, term), _group, _store.Host), stopping);
 
     /// <summary>
     /// Transfers the leadership to another store, and returns when that store leads. Throws a

@@ -10,6 +10,14 @@ namespace Sampan;
 /// </remarks>
 public sealed record SampanCertificates
 {
+    private bool _isStatedNone;
+
+    /// <summary>
+    /// States that the stores connect without TLS, because only they can reach their ports. In the configuration, set
+    /// <c>Certificates</c> to <c>None</c>.
+    /// </summary>
+    public static SampanCertificates None => new() { _isStatedNone = true };
+
     /// <summary>The certificate of this store, and the intermediate ones, if any.</summary>
     public string Certificate { get; set; } = string.Empty;
 
@@ -18,4 +26,7 @@ public sealed record SampanCertificates
 
     /// <summary>The root certificates of the authorities that issue the stores' certificates.</summary>
     public string Authority { get; set; } = string.Empty;
+
+    /// <summary>Whether this is <see cref="None"/>, and no code has added a file.</summary>
+    internal bool IsNone => _isStatedNone && Certificate.Length == 0 && Key.Length == 0 && Authority.Length == 0;
 }

@@ -28,9 +28,9 @@ public sealed record SampanOptions
     public IDictionary<ulong, string> Stores { get; set; } = new Dictionary<ulong, string>();
 
     /// <summary>
-    /// The stores that create the groups together at their first start; by default all <see cref="Stores"/>. Every
-    /// other store waits until a membership change adds it. Set this before the cluster grows for the first time. It
-    /// has no effect on groups that exist, so it may name stores that have left the cluster.
+    /// The stores that create the groups together at their first start. Every other store waits until a
+    /// membership change adds it. A store without data needs this setting if <see cref="Stores"/> has several entries.
+    /// It has no effect on groups that exist, so it may name stores that have left the cluster.
     /// </summary>
     public IList<ulong> Founders { get; set; } = [];
 
@@ -96,7 +96,8 @@ public sealed record SampanOptions
     public string? AcceptChanges { get; set; }
 
     /// <summary>
-    /// Certificates for the connections between stores; null: no TLS. All stores of a cluster use TLS, or none does.
+    /// Certificates for the connections between stores. All stores of a cluster use TLS, or none does. A store whose
+    /// address is no loopback address needs them, or <see cref="SampanCertificates.None"/>.
     /// </summary>
     public SampanCertificates? Certificates { get; set; }
 

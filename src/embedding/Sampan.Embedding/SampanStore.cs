@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Diagnostics.Metrics;
 using System.Net.Sockets;
+using System.Runtime.CompilerServices;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 using Sampan.Backups;
@@ -168,13 +169,32 @@ public sealed class SampanStore : IAsyncDisposable
                 $"No groups with a state of type {typeof(TState).Name} can be created. Declare them with AddGroups.");
 
     /// <summary>
-    /// Saves the state of a group on this store to a file, while commands are applied. It needs no other store, so the
-    /// latest commands can be missing if this store lags. The command <c>sampan group restore</c> creates new stores
-    /// from such files. An existing file is replaced only by a complete one. Throws a <see cref="RaftException"/> if
-    /// this store has no state of the group, and an <see cref="IOException"/> if the file cannot be written.
+    /// Saves the state of a group to a file, while commands are applied. It has all commands that have completed on any
+    /// store. The command <c>sampan group restore</c> creates new stores from such files. An existing file is replaced
+    /// only by a complete one. Throws a <see cref="RaftException"/> if this store has no state of the group or reaches
+    /// no majority, and an <see cref="IOException"/> if the file cannot be written.
     /// </summary>
-    public Task SaveAsync(ulong group, string path, CancellationToken cancellation = default) => Host.Backups.SaveAsync(
-        new LocalChannel(new GroupId(group), Host).Group, _files, Path.GetFullPath(path), cancellation);
+    // Otherwise a call with the token `default` would be ambiguous.
+    [OverloadResolutionPriority(1)]
+    public Task SaveAsync(ulong group, string path, CancellationToken cancellation = default) =>
+        SaveAsync(group, path, ReadConsistency.Linearizable, cancellation);
+
+    /// <summary>
+    /// The same with a consistency. <see cref="ReadConsistency.Local"/> needs no other store, so the latest commands
+    /// can be missing.
+    /// </summary>
+    public async Task SaveAsync(
+        ulong group, string path, ReadConsistency consistency, CancellationToken cancellation = default)
+    {
+        var replica = new LocalChannel(new GroupId(group), Host).Group;
+        if (consistency != ReadConsistency.Local)
+        {
+            await CurrentState.AwaitAsync(replica, new RequestRetries(Options.RequestTimeout, Time), cancellation)
+                .ConfigureAwait(false);
+        }
+
+        await Host.Backups.SaveAsync(replica, _files, Path.GetFullPath(path), cancellation).ConfigureAwait(false);
+    }
 
     /// <summary>The file system.</summary>
     internal IFileSystem Files => _files;
@@ -229,6 +249,7 @@ public sealed class SampanStore : IAsyncDisposable
     /// <summary>Opens the port and the data, so that no other process can use them.</summary>
     internal void Open()
     {
+        OptionRules.CheckPort(Options);
         RestoredCluster.Check(Options, _files);
         if (!StoreBuilder.HasStore(_files, Options.FullDataPath))
         {

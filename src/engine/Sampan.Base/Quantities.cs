@@ -9,11 +9,16 @@ internal static class Quantities
     /// Parses a duration such as <c>500ms</c>, <c>1.5s</c>, <c>1d12h</c> or <c>00:00:05</c>; null if the text is none.
     /// Only 0 needs no unit. The form with colons is that of .NET, and can be negative.
     /// </summary>
+    /// <remarks>
+    /// Durations decide when data is deleted, so a text with two meanings is refused: <c>6M</c> can mean months, and
+    /// .NET reads <c>24:00:00</c> as 24 days.
+    /// </remarks>
     public static TimeSpan? ParseDuration(ReadOnlySpan<char> text)
     {
         if (text.Contains(':'))
         {
-            return TimeSpan.TryParse(text, CultureInfo.InvariantCulture, out var time) ? time : null;
+            var isTime = TimeSpan.TryParse(text, CultureInfo.InvariantCulture, out var time);
+            return isTime && !HasHoursAsDays(text, time) ? time : null;
         }
 
         if (ParseInteger(text) == 0)
@@ -34,6 +39,10 @@ internal static class Quantities
     /// <summary>Parses an integer, or a size such as <c>500MB</c> or <c>1.5GiB</c>; null if it is neither.</summary>
     public static long? ParseBytes(ReadOnlySpan<char> text) => ParseInteger(text) ?? Sum(text, BytesOf);
 
+    // Whether .NET has read the first number of a text like 24:00:00 as days.
+    private static bool HasHoursAsDays(ReadOnlySpan<char> text, TimeSpan parsed) =>
+        parsed.Days != 0 && text.Count(':') == 2 && !text[..text.IndexOf(':')].Contains('.');
+
     private static long? ParseInteger(ReadOnlySpan<char> text) =>
         long.TryParse(text, NumberStyles.Integer, CultureInfo.InvariantCulture, out var number) ? number : null;
 
@@ -45,7 +54,7 @@ internal static class Quantities
         do
         {
             var digits = Take(ref rest, isNumber: true);
-            var factor = factorOf(Take(ref rest, isNumber: false).Trim().ToString().ToUpperInvariant());
+            var factor = factorOf(Take(ref rest, isNumber: false).Trim().ToString());
             if (factor == 0
                 || !decimal.TryParse(digits, NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out var part)
                 || part > (long.MaxValue - 1 - sum) / factor)
@@ -73,19 +82,19 @@ internal static class Quantities
     }
 
     // Whether the micro sign becomes a Greek capital letter depends on the globalization mode.
-    private static decimal TicksOf(string unit) => unit switch
+    private static decimal TicksOf(string unit) => unit.ToUpperInvariant() switch
     {
         "NS" => 1m / TimeSpan.NanosecondsPerTick,
         "US" or "\u00B5S" or "\u039CS" => TimeSpan.TicksPerMicrosecond,
         "MS" => TimeSpan.TicksPerMillisecond,
         "S" => TimeSpan.TicksPerSecond,
-        "M" => TimeSpan.TicksPerMinute,
+        "M" when unit is "m" => TimeSpan.TicksPerMinute,
         "H" => TimeSpan.TicksPerHour,
         "D" => TimeSpan.TicksPerDay,
         _ => 0,
     };
 
-    private static decimal BytesOf(string unit) => unit switch
+    private static decimal BytesOf(string unit) => unit.ToUpperInvariant() switch
     {
         "B" => 1,
         "KB" => 1e3m,

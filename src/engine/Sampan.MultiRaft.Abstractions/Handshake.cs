@@ -109,4 +109,10 @@ public sealed record Handshake
     /// none. Only a hello has it.
     /// </summary>
     internal BootId SecondProcess { get; init; }
+
+    /// <summary>
+    /// Whether the sender's certificate is valid for none of the hosts that the receiver has for that store. The
+    /// receiver's transport sets it, and it is never sent.
+    /// </summary>
+    internal bool HasForeignCertificate { get; init; }
 }

@@ -3,7 +3,10 @@ namespace Sampan.MultiRaft.Abstractions;
 /// <summary>The consistency of a read.</summary>
 public enum ReadConsistency : byte
 {
-    /// <summary>The read returns the state at one point in time between the request and the answer.</summary>
+    /// <summary>
+    /// The read returns the state at one point in time between the request and the answer. In the key-value store, this
+    /// also holds for a whole scan, a count, and a get of several keys.
+    /// </summary>
     Linearizable = 0,
 
     /// <summary>
@@ -15,8 +18,15 @@ public enum ReadConsistency : byte
     Local = 1,
 
     /// <summary>
-    /// Like <see cref="Linearizable"/>, but all pages of a scan of the key-value store, or all keys of one get, show
-    /// the same point in time. For any other read, the two are equal.
+    /// Like <see cref="Linearizable"/>, but a scan of the key-value store takes its snapshot at once, without trying
+    /// whether one page suffices. For any other read, the two are equal.
     /// </summary>
     Snapshot = 2,
+
+    /// <summary>
+    /// A scan, a count or a get of several keys of the key-value store includes all earlier writes, but can include a
+    /// part of a concurrent write. It needs no snapshot, so it can take any time. For any other read, this equals
+    /// <see cref="Linearizable"/>.
+    /// </summary>
+    PageByPage = 3,
 }

@@ -403,7 +403,10 @@ public sealed class PeerTransport : ITransport, IDisposable
         try
         {
             var tls = _certificates is null ? null : new TlsConnection(socket, _certificates, _time, dialedHost);
-            var stream = new PeerStream(socket, _options, _time, tls);
+            var stream = new PeerStream(socket, _options, _time, tls)
+            {
+                GetAddresses = store => _schedules.GetValueOrDefault(store)?.Addresses ?? [],
+            };
             _streams.TryAdd(stream, true);
             return stream;
         }

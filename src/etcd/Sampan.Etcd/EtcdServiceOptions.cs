@@ -42,6 +42,9 @@ internal sealed record EtcdServiceOptions
     public Func<ulong, Func<Task>, CancellationToken, Task> GuardRemovalAsync { get; init; } =
         (_, remove, _) => remove();
 
+    /// <summary>Throws a <see cref="Grpc.GrpcException"/> if authentication must not be enabled.</summary>
+    public Func<CancellationToken, Task> GuardUsersAsync { get; init; } = _ => Task.CompletedTask;
+
     /// <summary>The further groups that this store hosts, whose members follow those of etcd's group.</summary>
     public IReadOnlyList<GroupId> MoreGroups { get; init; } = [];
 
@@ -90,10 +93,11 @@ internal sealed record EtcdServiceOptions
     /// </summary>
     public TimeSpan WatchProgressInterval { get; init; } = TimeSpan.FromMinutes(10);
 
-    /// <summary>
-    /// How long the token that a client gets for its password is valid; null: until the password changes.
-    /// </summary>
+    /// <summary>How long a token is valid after the login, even if it is in use; null: no limit.</summary>
     public TimeSpan? TokenLifetime { get; init; }
+
+    /// <summary>How long a token is valid after its last use at this member; null: no limit.</summary>
+    public TimeSpan? TokenIdleLimit { get; init; }
 
     /// <summary>How the tokens are signed as JSON Web Tokens; null: they are tokens of this cluster only.</summary>
     public JwtKeys? Jwt { get; init; }

@@ -34,7 +34,7 @@ internal static class EtcdServices
         TimeProvider time)
     {
         options.Validate();
-        var tokens = TokensOf(options, time);
+        var tokens = TokensOf(options, observers.Users, time);
         var requests = new EtcdRequests(
             options, groups, new Callers(observers.Users, tokens, audit), observers.Alarms, time);
         var quota = new EtcdQuota(requests, observers, time);
@@ -56,9 +56,8 @@ internal static class EtcdServices
     }
 
     /// <summary>Issues and reads tokens of the kind that the options select.</summary>
-    internal static ITokens TokensOf(EtcdServiceOptions options, TimeProvider time) => options.Jwt is { } jwt
-        ? new JwtTokens(jwt, time)
-        : new SignedTokens(options.TokenLifetime, time);
+    internal static ITokens TokensOf(EtcdServiceOptions options, UserDirectory users, TimeProvider time) =>
+        options.Jwt is { } jwt ? new JwtTokens(jwt, time) : new SignedTokens(options, users.TokenUses, time);
 
     private static ServiceDescriptor Find(string name) => RpcReflection.Descriptor.Services
         .Single(service => string.Equals(service.Name, name, StringComparison.Ordinal));

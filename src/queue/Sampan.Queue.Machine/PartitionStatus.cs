@@ -28,4 +28,8 @@ internal readonly record struct PartitionStatus(
         return EndOffset - from
             - (Gaps?.Sum(gap => gap.EndOffset - Math.Clamp(from, gap.StartOffset, gap.EndOffset)) ?? 0);
     }
+
+    /// <summary>Counts the stored messages from an offset up to another one, which is excluded.</summary>
+    public long CountBetween(long startOffset, long endOffset) =>
+        Math.Max(0, CountFrom(startOffset) - CountFrom(endOffset));
 }

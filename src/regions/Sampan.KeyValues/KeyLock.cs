@@ -1,6 +1,7 @@
 using System.Diagnostics.Contracts;
 using System.Globalization;
 using Sampan.MultiRaft.Abstractions;
+using Sampan.Regions.Machine.Writes;
 
 namespace Sampan;
 
@@ -34,6 +35,9 @@ public sealed class KeyLock : IAsyncDisposable
     private readonly CancellationTokenSource _released = new();
     private readonly Task _renewing;
 
+    // When the key expires after the latest write of this holder. The release reads it after the last renewal.
+    private DateTimeOffset? _expiresAt;
+
     private KeyLock(
         KeyValueStore store, Bytes key, Bytes value, TimeSpan lease, LockQueues queues, Taken taken)
     {
@@ -44,7 +48,8 @@ public sealed class KeyLock : IAsyncDisposable
         _queues = queues;
         _seriesBegin = taken.SeriesBegin;
         _time = queues.Time;
-        FencingToken = taken.Revision;
+        _expiresAt = taken.Result.Previous[1]?.ExpiresAt;
+        FencingToken = taken.Result.Revision;
         Lost = (_lost = new CancellationTokenSource(Left(taken.Begin), _time)).Token;
         store.HeldLocks[key] = this;
         Lost.UnsafeRegister(_ => Unregister(), state: null);
@@ -161,11 +166,11 @@ public sealed class KeyLock : IAsyncDisposable
             {
                 // If this write were canceled, it could take a lock that no caller holds.
                 var take = put.IfRevision(current?.Revision ?? 0);
-                var result = await store.ExecuteAsync([take.Operation], isOfLock: true, CancellationToken.None)
+                var result = await store.ExecuteAsync(WithExpiryTime(take), isOfLock: true, CancellationToken.None)
                     .ConfigureAwait(false);
                 if (result.Succeeded)
                 {
-                    return new KeyLock(store, key, value, lease, queues, new(result.Revision, begin, series, put));
+                    return new KeyLock(store, key, value, lease, queues, new(result, begin, series, put));
                 }
 
                 if (!isPatient)
@@ -180,6 +185,10 @@ public sealed class KeyLock : IAsyncDisposable
         }
     }
 
+    // The second operation returns the key as the first one has left it.
+    private static WriteOperation[] WithExpiryTime(KeyWrite change) =>
+        [change.Operation, WriteOperation.Check(change.Operation.Key).ReturnPrevious()];
+
     private static TimeSpan LeaseIn(KeyValue holder) => FindLease(holder)
         ?? throw new CommandException($"The key \"{holder.Key}\" has a value that is not a lock. Use another key.");
 
@@ -193,17 +202,38 @@ public sealed class KeyLock : IAsyncDisposable
 
     private void Unregister() => _store.HeldLocks.TryRemove(KeyValuePair.Create(_key, this));
 
-    // Returns false, and leaves the key as it is, if the key no longer stores this lock.
+    // Returns false if the key no longer stores this lock.
     private async Task<bool> TryChangeAsync(KeyWrite change, CancellationToken cancellation)
     {
         var result = await _store.ExecuteAsync(
-            [change.IfValue(_value).ReturnPrevious().Operation], isOfLock: true, cancellation).ConfigureAwait(false);
-        if (!result.Succeeded && result.Previous[0] is { } found && FindLease(found) is null)
+            WithExpiryTime(change.IfValue(_value).ReturnPrevious()), isOfLock: true, cancellation)
+            .ConfigureAwait(false);
+        if (result.Succeeded)
+        {
+            _expiresAt = result.Previous[1]?.ExpiresAt;
+        }
+        else if (result.Previous[0] is { } found && FindLease(found) is null)
         {
             _store.OnLockOverwritten();
+            await KeepAsync(found, cancellation).ConfigureAwait(false);
         }
 
         return result.Succeeded;
+    }
+
+    // An append, and a put that keeps the expiry time, have inherited that time from the lock. Without the lock, their
+    // data would have stayed.
+    private async Task KeepAsync(KeyValue found, CancellationToken cancellation)
+    {
+        for (var data = found; data is { ExpiresAt: not null } && data.ExpiresAt == _expiresAt;)
+        {
+            var isAppended = data.Value.Span.StartsWith(_value.Span);
+            var value = isAppended ? data.Value.Memory[_value.Length..] : data.Value.Memory;
+            var keep = KeyWrite.Put(_key, value).IfRevision(data.Revision).ReturnPrevious();
+            var result = await _store.ExecuteAsync([keep.Operation], isOfLock: true, cancellation)
+                .ConfigureAwait(false);
+            data = result.Succeeded ? null : result.Previous[0];
+        }
     }
 
     private TimeSpan Left(long begin)
@@ -237,5 +267,5 @@ public sealed class KeyLock : IAsyncDisposable
         }
     }
 
-    private readonly record struct Taken(ulong Revision, long Begin, long SeriesBegin, KeyWrite Put);
+    private readonly record struct Taken(KeyWriteResult Result, long Begin, long SeriesBegin, KeyWrite Put);
 }

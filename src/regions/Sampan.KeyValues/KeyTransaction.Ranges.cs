@@ -55,6 +55,7 @@ public sealed partial class KeyTransaction
     /// <summary>Deletes the keys from one (inclusive) to another one (exclusive), and returns their number.</summary>
     /// <remarks>
     /// This is a scan and one deletion for each key, which all count toward the 1,024 operations of the transaction.
+    /// It keeps sequences.
     /// </remarks>
     public ValueTask<long> DeleteRangeAsync(Bytes from, Bytes to) => ReadAsync(async () =>
     {
@@ -62,6 +63,12 @@ public sealed partial class KeyTransaction
         var keys = await DeletedRanges.Of(scan.Range.Copy()).ToAsyncEnumerable()
             .SelectMany(part => ScanAsync(scan with { Range = part }, isOfStore: false))
             .ToListAsync().ConfigureAwait(false);
+        var recorded = await _store.SequenceRecords
+            .FindAsync(keys.Select(found => new Bytes(found.Key)), Cancellation).ConfigureAwait(false);
+        var values = await GetAsync([.. recorded]).ConfigureAwait(false);
+        var sequences = values.OfType<KeyValue>().Where(one => SequenceRecords.IsNumber(one.Value))
+            .Select(one => one.Key).ToHashSet();
+        keys.RemoveAll(found => sequences.Contains(found.Key));
         keys.ForEach(found => Delete(found.Key));
         return (long)keys.Count;
     });

@@ -32,6 +32,9 @@ public sealed partial class KeyTransaction
     /// <summary>Canceled when the caller cancels the transaction, or when its time limit ends.</summary>
     public CancellationToken Cancellation { get; }
 
+    /// <summary>Names the topics of messages; null for the scope of the client.</summary>
+    internal Base.NameScope? Scope { get; set; }
+
     /// <summary>Whether the function is still running.</summary>
     internal bool IsRunning
     {
@@ -90,7 +93,7 @@ public sealed partial class KeyTransaction
     /// </summary>
     public void Write(KeyWrite operation)
     {
-        var write = operation.Operation;
+        var write = operation.OperationIn(Scope ?? _store.Scope);
         Limits.Check([write]);
         if (write.ReturnsPrevious)
         {

@@ -21,7 +21,8 @@ namespace Sampan;
 /// <para>
 /// A write is durable on a majority when its task completes, and takes effect once, also if the leader fails meanwhile.
 /// A failure is a <see cref="RaftException"/>, whose <see cref="RaftException.Outcome"/> says whether the write may
-/// still take effect. Cancellation ends the wait, not the write.
+/// still take effect. Cancellation ends the wait, not the write. Such a write never takes effect after a later write
+/// of the same key through this object.
 /// </para>
 /// <para>Keys have 1 to 4,096 bytes, and values up to 1 MiB.</para>
 /// </remarks>
@@ -43,6 +44,7 @@ public sealed class KeyValueStore
         _router = new RegionRouter(directory, requestTimeout, time);
         _directory = directory;
         _locks = new LockQueues(time);
+        SequenceRecords = new SequenceRecords(this);
         _sequences = new Sequences(this, directory);
         _writes = new WriteCoordinator(_router, directory, time);
         _requestTimeout = requestTimeout;
@@ -54,11 +56,17 @@ public sealed class KeyValueStore
     /// <summary>The keys of the locks that this client renews.</summary>
     internal ConcurrentDictionary<Bytes, KeyLock> HeldLocks { get; } = new();
 
+    /// <summary>Knows which keys are sequences.</summary>
+    internal SequenceRecords SequenceRecords { get; }
+
     /// <summary>The revisions of all regions, for backups.</summary>
     internal StoreRevisions Revisions => new(_router);
 
     /// <summary>The transaction whose function is the caller.</summary>
     internal AsyncLocal<KeyTransaction?> Running { get; } = new();
+
+    /// <summary>Names the topics of messages.</summary>
+    internal Base.NameScope Scope { get; init; } = Base.NameScope.Default;
 
     /// <summary>The clock of this client.</summary>
     internal TimeProvider Time => _writes.Time;
@@ -101,9 +109,8 @@ public sealed class KeyValueStore
     }
 
     /// <summary>
-    /// Returns several keys with their values, in the order of the call; null for each that is absent. They are read at
-    /// the same time, but at one point in time only with <see cref="ReadConsistency.Snapshot"/>, which has the limits
-    /// of one write.
+    /// Returns several keys with their values, in the order of the call; null for each that is absent. They show one
+    /// point in time, except with <see cref="ReadConsistency.PageByPage"/> or <see cref="ReadConsistency.Local"/>.
     /// </summary>
     /// <inheritdoc cref="GetAsync(Bytes, ReadConsistency, CancellationToken)"/>
     public async Task<IReadOnlyList<KeyValue?>> GetAsync(
@@ -111,10 +118,18 @@ public sealed class KeyValueStore
         ReadConsistency consistency = ReadConsistency.Linearizable,
         CancellationToken cancellation = default)
     {
-        if (consistency == ReadConsistency.Snapshot && keys.Count > 1 && Running.Value is not { IsRunning: true })
+        var isOnePoint = consistency is ReadConsistency.Linearizable or ReadConsistency.Snapshot;
+        if (isOnePoint && keys.Count > 1 && Running.Value is not { IsRunning: true })
         {
-            KeyWrite[] checks = [.. keys.Select(key => KeyWrite.Check(key).ReturnPrevious())];
-            return (await WriteAsync(checks, cancellation).ConfigureAwait(false)).Previous;
+            foreach (var key in keys)
+            {
+                Limits.CheckKey(key, nameof(keys));
+            }
+
+            using var span = StartSpan("kv get");
+            var all = await new SnapshotGet(_writes, keys, cancellation).ReadAsync().ConfigureAwait(false);
+            span?.SetStatus(ActivityStatusCode.Unset);
+            return all;
         }
 
         var found = new List<KeyValue?>(keys.Count);
@@ -129,7 +144,7 @@ public sealed class KeyValueStore
 
     /// <summary>Returns all keys that begin with these bytes, in their order.</summary>
     /// <inheritdoc cref="ScanAsync(Bytes, Bytes, ReadConsistency, CancellationToken)"/>
-    public IAsyncEnumerable<KeyValue> ScanAsync(
+    public ScanResults<KeyValue> ScanAsync(
         Bytes prefix,
         ReadConsistency consistency = ReadConsistency.Linearizable,
         CancellationToken cancellation = default) =>
@@ -137,28 +152,29 @@ public sealed class KeyValueStore
 
     /// <summary>Returns the keys from one (inclusive) to another one (exclusive), in their order.</summary>
     /// <remarks>
-    /// They are read in pages of up to 1,000 keys or 1 MiB; the first has up to 100 keys. Each page shows the store at
-    /// one point in time, the next one at a later one. A page may omit a write across regions that took effect while
-    /// the page was being read, although it includes a later write. In the function of a transaction, a scan that is
-    /// not local is protected like <see cref="KeyTransaction.ScanAsync(Bytes, Bytes)"/>.
+    /// They show one point in time. A page of one region, with up to 1,000 keys or 1 MiB, takes one read. A longer
+    /// scan begins with a snapshot, and throws a <see cref="RaftException"/> if the members lose it. In the function
+    /// of a transaction, a scan that is not local is protected like
+    /// <see cref="KeyTransaction.ScanAsync(Bytes, Bytes)"/>.
     /// </remarks>
     /// <param name="from">The first key; empty for the first one of the store.</param>
     /// <param name="to">The key after the last one; empty for all that follow.</param>
     /// <param name="consistency">
-    /// With <see cref="ReadConsistency.Snapshot"/>, all pages show one point in time.
+    /// <see cref="ReadConsistency.PageByPage"/> needs no snapshot, but can return a part of a concurrent write.
     /// <see cref="ReadConsistency.Local"/> needs no other store, but can return old values.
     /// </param>
     /// <param name="cancellation">Ends the enumeration.</param>
-    public IAsyncEnumerable<KeyValue> ScanAsync(
+    public ScanResults<KeyValue> ScanAsync(
         Bytes from,
         Bytes to,
         ReadConsistency consistency = ReadConsistency.Linearizable,
         CancellationToken cancellation = default) =>
-        ScanAsync(from, to, RegionQueryKind.Scan, consistency, cancellation).Select(PairOf);
+        new(wanted => NewScan(from, to, RegionQueryKind.Scan, consistency)
+            .ReadAsync(wanted, cancellation).Select(PairOf));
 
     /// <summary>Returns all keys that begin with these bytes, the last one first.</summary>
     /// <inheritdoc cref="ScanAsync(Bytes, Bytes, ReadConsistency, CancellationToken)"/>
-    public IAsyncEnumerable<KeyValue> ScanBackAsync(
+    public ScanResults<KeyValue> ScanBackAsync(
         Bytes prefix,
         ReadConsistency consistency = ReadConsistency.Linearizable,
         CancellationToken cancellation = default) =>
@@ -169,16 +185,17 @@ public sealed class KeyValueStore
     /// first.
     /// </summary>
     /// <inheritdoc cref="ScanAsync(Bytes, Bytes, ReadConsistency, CancellationToken)"/>
-    public IAsyncEnumerable<KeyValue> ScanBackAsync(
+    public ScanResults<KeyValue> ScanBackAsync(
         Bytes from,
         Bytes to,
         ReadConsistency consistency = ReadConsistency.Linearizable,
         CancellationToken cancellation = default) =>
-        ScanAsync(from, to, RegionQueryKind.ScanBack, consistency, cancellation).Select(PairOf);
+        new(wanted => NewScan(from, to, RegionQueryKind.ScanBack, consistency)
+            .ReadAsync(wanted, cancellation).Select(PairOf));
 
     /// <summary>Returns the keys that begin with these bytes, in their order. No value is transferred.</summary>
     /// <inheritdoc cref="ScanAsync(Bytes, Bytes, ReadConsistency, CancellationToken)"/>
-    public IAsyncEnumerable<Bytes> ScanKeysAsync(
+    public ScanResults<Bytes> ScanKeysAsync(
         Bytes prefix,
         ReadConsistency consistency = ReadConsistency.Linearizable,
         CancellationToken cancellation = default) =>
@@ -186,12 +203,13 @@ public sealed class KeyValueStore
 
     /// <summary>Returns the keys from one (inclusive) to another one (exclusive). No value is transferred.</summary>
     /// <inheritdoc cref="ScanAsync(Bytes, Bytes, ReadConsistency, CancellationToken)"/>
-    public IAsyncEnumerable<Bytes> ScanKeysAsync(
+    public ScanResults<Bytes> ScanKeysAsync(
         Bytes from,
         Bytes to,
         ReadConsistency consistency = ReadConsistency.Linearizable,
         CancellationToken cancellation = default) =>
-        ScanAsync(from, to, RegionQueryKind.ScanKeys, consistency, cancellation).Select(found => new Bytes(found.Key));
+        new(wanted => NewScan(from, to, RegionQueryKind.ScanKeys, consistency)
+            .ReadAsync(wanted, cancellation).Select(found => new Bytes(found.Key)));
 
     /// <summary>Counts the keys that begin with these bytes.</summary>
     /// <inheritdoc cref="CountAsync(Bytes, Bytes, ReadConsistency, CancellationToken)"/>
@@ -202,16 +220,13 @@ public sealed class KeyValueStore
         CountAsync(prefix, KeyScan.EndOf(prefix), consistency, cancellation);
 
     /// <summary>Counts the keys from one (inclusive) to another one (exclusive; empty for all that follow).</summary>
-    /// <remarks>
-    /// The stores read all of these keys, in parts. So the count is from one point in time only in a transaction, or
-    /// with <see cref="ReadConsistency.Snapshot"/>.
-    /// </remarks>
+    /// <remarks>The stores read all of these keys. The count has the same consistency as a scan.</remarks>
     public ValueTask<long> CountAsync(
         Bytes from,
         Bytes to,
         ReadConsistency consistency = ReadConsistency.Linearizable,
         CancellationToken cancellation = default) =>
-        ScanAsync(from, to, RegionQueryKind.Count, consistency, cancellation)
+        NewScan(from, to, RegionQueryKind.Count, consistency).ReadAsync(wanted: null, cancellation)
             .Select(found => found.Revision > 0 ? 1L : found.Deleted).SumAsync(cancellation);
 
     /// <summary>
@@ -222,7 +237,8 @@ public sealed class KeyValueStore
         Base.KeyRange range, int keysMax, bool isBack, ReadConsistency consistency, CancellationToken cancellation)
     {
         var kind = isBack ? RegionQueryKind.ScanBack : RegionQueryKind.Scan;
-        var page = await ReadPageAsync(new(range, kind), keysMax, consistency, cancellation).ConfigureAwait(false);
+        var page = await new StoreScan(this, _writes, new KeyScan(range, kind), consistency)
+            .ReadPageAsync(keysMax, cancellation).ConfigureAwait(false);
         return (page.Found.Select(PairOf), page.Next);
     }
 
@@ -266,14 +282,15 @@ public sealed class KeyValueStore
 
     /// <summary>
     /// Deletes the keys that begin with these bytes, and returns their number. It deletes up to 1,000 keys at a time,
-    /// so after a failure some are deleted. The prefix must not be empty.
+    /// so after a failure some are deleted. It keeps sequences. The prefix must not be empty.
     /// </summary>
     public ValueTask<long> DeletePrefixAsync(Bytes prefix, CancellationToken cancellation = default) =>
         DeleteRangeAsync(Limits.CheckDeletedPrefix(prefix), KeyScan.EndOf(prefix), cancellation);
 
     /// <summary>
     /// Deletes the keys from one (inclusive) to another one (exclusive), and returns their number. It deletes up to
-    /// 1,000 keys at a time, so after a failure some are deleted. An empty end means all keys that follow.
+    /// 1,000 keys at a time, so after a failure some are deleted. It keeps sequences. An empty end means all keys that
+    /// follow.
     /// </summary>
     public async ValueTask<long> DeleteRangeAsync(Bytes from, Bytes to, CancellationToken cancellation = default)
     {
@@ -282,48 +299,8 @@ public sealed class KeyValueStore
         ProtectLocks(
             [.. HeldLocks.Keys.Where(key => range.Contains(key.Span)).Select(key => KeyWrite.Delete(key).Operation)]);
         using var span = StartSpan("kv delete range");
-        var deleted = 0L;
-        foreach (var part in DeletedRanges.Of(range))
-        {
-            deleted += await DeletePagesAsync(part, cancellation).ConfigureAwait(false);
-        }
-
+        var deleted = await new RangeDeletion(this, _router, cancellation).RunAsync(range).ConfigureAwait(false);
         span?.SetStatus(ActivityStatusCode.Unset);
-        return deleted;
-    }
-
-    private async ValueTask<long> DeletePagesAsync(Base.KeyRange range, CancellationToken cancellation)
-    {
-        var deleted = 0L;
-        for (ReadOnlyMemory<byte>? next = range.Start; next is { } start;)
-        {
-            // A page belongs to one region, and so do its keys, unless they move meanwhile. It has fewer keys than a
-            // write can delete, so a write reaches its limit only if other callers have added keys.
-            var left = range.Within(Base.KeyRange.From(start));
-            var page = await ReadPageAsync(
-                new(left, RegionQueryKind.Scan), RegionLimits.KeysMax - 1, ReadConsistency.Linearizable, cancellation)
-                .ConfigureAwait(false);
-            if (page.Found.Count > 0)
-            {
-                var keys = Base.KeyRange.Between(page.Found[0].Key, Base.KeyRange.Of(page.Found[^1].Key.Span).End);
-                var result = await _router.WriteAsync([WriteOperation.DeleteRange(keys.Start, keys.End)], cancellation)
-                    .ConfigureAwait(false);
-                if (result.Status == RegionStatus.NotHere)
-                {
-                    continue;
-                }
-
-                deleted += result.Found[0].Deleted;
-                if (result.Found[0].Deleted == RegionLimits.KeysMax)
-                {
-                    // The last keys of the page may be left.
-                    continue;
-                }
-            }
-
-            next = page.Next;
-        }
-
         return deleted;
     }
 
@@ -344,7 +321,7 @@ public sealed class KeyValueStore
     /// </summary>
     /// <remarks>
     /// This also holds after a restore, a recovery or a rescue: from then on, all sequences continue at the time in
-    /// microseconds, including new ones.
+    /// microseconds, including new ones. The deletion of a range keeps a sequence; to begin again, delete its key.
     /// </remarks>
     public async ValueTask<long> NextAsync(Bytes sequence, int count = 1, CancellationToken cancellation = default)
     {
@@ -365,7 +342,7 @@ public sealed class KeyValueStore
         var writes = new WriteOperation[operations.Count];
         for (var i = 0; i < writes.Length; i++)
         {
-            writes[i] = operations[i].Operation;
+            writes[i] = operations[i].OperationIn(Scope);
         }
 
         return ExecuteAsync(writes, isOfLock: false, cancellation);
@@ -516,43 +493,8 @@ public sealed class KeyValueStore
 
     private static KeyValue PairOf(FoundKey found) => KeyValue.Of(found.Key, found);
 
-    private async IAsyncEnumerable<FoundKey> ScanAsync(
-        Bytes from,
-        Bytes to,
-        RegionQueryKind kind,
-        ReadConsistency consistency,
-        [EnumeratorCancellation] CancellationToken cancellation)
-    {
-        // The caller that enumerates decides about the transaction, and not the one that creates the scan.
-        var scan = KeyScan.Of(from, to, kind);
-        await foreach (var found in Begin(scan, consistency, cancellation).ConfigureAwait(false))
-        {
-            yield return found;
-        }
-    }
-
-    private IAsyncEnumerable<FoundKey> Begin(KeyScan scan, ReadConsistency consistency, CancellationToken cancellation)
-    {
-        if (consistency != ReadConsistency.Local && Running.Value is { IsRunning: true } transaction)
-        {
-            return transaction.ScanAsync(scan, isOfStore: true, cancellation);
-        }
-
-        if (consistency == ReadConsistency.Snapshot)
-        {
-            return new SnapshotScan(_writes).ReadAsync(scan, cancellation);
-        }
-
-        return scan.ReadAsync((rest, keysMax) =>
-        {
-            if (consistency != ReadConsistency.Local && Running.Value is { IsRunning: true })
-            {
-                throw Limits.RefuseUnprotectedScan(rest.Range.Start.Span, "the scan began before it");
-            }
-
-            return ReadPageAsync(rest, keysMax, consistency, cancellation);
-        });
-    }
+    private StoreScan NewScan(Bytes from, Bytes to, RegionQueryKind kind, ReadConsistency consistency) =>
+        new(this, _writes, KeyScan.Of(from, to, kind), consistency);
 
     // The result has the keys of the operations from the first one on: of all, or of the one whose condition failed.
     private static KeyValue?[] PreviousOf(WriteOperation[] writes, RegionResult result, int first)

@@ -45,7 +45,10 @@ public readonly record struct KeyWrite
     /// Sends a message to a topic of the same cluster, if and only if the write commits. The topic stores it once, and
     /// after the messages of earlier writes with the same key. This needs <c>sampan server</c>.
     /// </summary>
-    /// <param name="topic">The topic. It is created as for a producer if it does not exist.</param>
+    /// <param name="topic">
+    /// The topic. It is created as for a producer if it does not exist. The client of a service adds the service's
+    /// <c>TopicPrefix</c>, unless the name begins with it.
+    /// </param>
     /// <param name="key">Selects the partition. Null if the order does not matter.</param>
     /// <param name="value">The value of the message.</param>
     [Pure]
@@ -125,6 +128,19 @@ public readonly record struct KeyWrite
             "A message has no condition, previous value or time to live. Add the condition to another operation of "
             + "the write, such as Check.")
         : Operation;
+
+    /// <summary>Returns the operation, in which the topic of a message has its full name.</summary>
+    internal WriteOperation OperationIn(Base.NameScope scope)
+    {
+        if (!Operation.IsSend || scope.TopicPrefix.Length == 0
+            || OutboxMessage.TryDecode(Operation.Operand) is not { } message)
+        {
+            return Operation;
+        }
+
+        var topic = scope.TopicOfWrite(message.Topic);
+        return Limits.CheckMessage(new(topic, message.Key, message.Value) { Headers = message.Headers }, nameof(scope));
+    }
 
     private WriteOperation WithExpiry(bool keeps) => OnKey.Kind is OperationKind.Check or OperationKind.Delete
         || Operation.KeepsExpiry || (keeps && Operation.LifeMilliseconds > 0)

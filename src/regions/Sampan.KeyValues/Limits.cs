@@ -10,8 +10,11 @@ namespace Sampan;
 /// <summary>Refuses requests above the limits of regions, before they are sent.</summary>
 internal static class Limits
 {
-    // By default, `sampan server` accepts commands of 1.5 MiB, which have up to 39 other bytes for each operation.
-    private const int WriteBytesMax = 1_500_000;
+    /// <summary>
+    /// The size of all keys and values in a write. By default, <c>sampan server</c> accepts commands of 1.5 MiB, which
+    /// have up to 39 other bytes for each operation.
+    /// </summary>
+    public const int WriteBytesMax = 1_500_000;
 
     /// <summary>Throws an <see cref="ArgumentException"/> for an empty or too long key.</summary>
     public static void CheckKey(Bytes key, string parameter)

@@ -25,6 +25,8 @@ internal sealed class Sequences(KeyValueStore store, IRegionDirectory directory)
         {
             var added = await store.WriteAsync([KeyWrite.Add(key, count).ReturnPrevious()], cancellation)
                 .ConfigureAwait(false);
+            await store.SequenceRecords.EnsureAsync(key, isNew: added.Previous[0] is null, cancellation)
+                .ConfigureAwait(false);
             var first = NumberOf(added.Previous[0]) + 1;
             var least = (long)added.Revision;
             if (MayRepeat(first, least))

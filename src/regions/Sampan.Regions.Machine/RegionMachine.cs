@@ -186,6 +186,7 @@ internal sealed class RegionMachine : IStateMachine
             TimeTicks = _state.TimeTicks,
             LastRow = lastRow,
             Intents = _rows.HasKeys ? BlockedReads.Find(_rows, query, lastRow, _state.TimeTicks) : [],
+            LaterIntents = lastRow > 0 && lastRow < _state.LastRow ? BlockedReads.FindLater(_rows, lastRow) : [],
             Unfinished = RegionFormat.SplitQuery(query).Kind is RegionQueryKind.ReadChunk or RegionQueryKind.CopyChunk
                 ? new MovingRows([.. _rows.All], _state.FenceTicks)
                 : null,

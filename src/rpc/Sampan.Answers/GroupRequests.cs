@@ -1,5 +1,6 @@
 using System.Globalization;
 using Google.Protobuf;
+using Sampan.Backups;
 using Sampan.Composition;
 using Sampan.GroupAccess;
 using Sampan.Health;
@@ -30,6 +31,9 @@ internal sealed class GroupRequests(
     // Answers that leave together cost less, and the next requests of their callers arrive together again. The limit
     // keeps a group without a leader from delaying others.
     private static readonly TimeSpan _answerDelayMax = TimeSpan.FromMilliseconds(10);
+
+    // A backup has no time limit. After this wait for a majority, its caller asks another store.
+    private static readonly TimeSpan _majorityDelayMax = TimeSpan.FromSeconds(5);
 
     /// <summary>Sends a backup of the cluster, with all messages of its queue if the flag is set.</summary>
     public Func<bool, Func<ReadOnlyMemory<byte>, Task>, CancellationToken, Task> SendBackupAsync { get; init; } =
@@ -199,12 +203,23 @@ internal sealed class GroupRequests(
     }
 
     /// <summary>Sends the state of this store's replica, or for group 0 a backup of the cluster, in parts.</summary>
-    public Task SaveAsync(SaveRequest request, Func<SaveResponse, Task> send, CancellationToken cancellation)
+    public async Task SaveAsync(SaveRequest request, Func<SaveResponse, Task> send, CancellationToken cancellation)
     {
         Divert(host.IsDamaged ? DiskState.Impaired : DiskState.Stopped);
-        return request.Group == 0
-            ? SendBackupAsync(request.Messages, SendAsync, cancellation)
-            : host.Backups.SendAsync(Find(request.Group), SendAsync, cancellation);
+        if (request.Group == 0)
+        {
+            await SendBackupAsync(request.Messages, SendAsync, cancellation).ConfigureAwait(false);
+            return;
+        }
+
+        var group = Find(request.Group);
+        if (!request.IsLocal)
+        {
+            await CurrentState.AwaitAsync(group, new RequestRetries(_majorityDelayMax, host.Time), cancellation)
+                .ConfigureAwait(false);
+        }
+
+        await host.Backups.SendAsync(group, SendAsync, cancellation).ConfigureAwait(false);
 
         Task SendAsync(ReadOnlyMemory<byte> part) => send(new() { Part = UnsafeByteOperations.UnsafeWrap(part) });
     }

@@ -3,6 +3,7 @@ using System.Security.Cryptography;
 using System.Text;
 using Microsoft.Extensions.Caching.Distributed;
 using Sampan.Calls;
+using Sampan.Earlier;
 using Sampan.MultiRaft.Abstractions;
 
 namespace Sampan;
@@ -21,6 +22,21 @@ internal sealed class KeyValueCache(KeyValueStore store, string prefix, TimeProv
 
     private readonly OutageGate _gate = new(time);
 
+    /// <summary>The entries that replace those below the prefix while they exist; null if there are none.</summary>
+    public UnownedEntries? Earlier { get; init; }
+
+    /// <summary>Whether a value has the format of an entry.</summary>
+    public static bool IsEntry(Bytes value) => value is { Length: >= HeaderBytes, Span: [Format, ..] };
+
+    /// <summary>Returns the key of an entry. No text has the byte 0xFF, so a hash never equals a short key.</summary>
+    public static Bytes KeyOf(string prefix, string key)
+    {
+        var whole = Encoding.UTF8.GetBytes(prefix + (key ?? throw new ArgumentNullException(nameof(key))));
+        return whole.Length <= KeyBytesMax
+            ? whole
+            : (byte[])[.. Encoding.UTF8.GetBytes(prefix), 0xFF, .. SHA256.HashData(whole)];
+    }
+
     /// <inheritdoc/>
     public async Task<byte[]?> GetAsync(string key, CancellationToken token = default)
     {
@@ -28,8 +44,8 @@ internal sealed class KeyValueCache(KeyValueStore store, string prefix, TimeProv
         store.Running.Value = null;
 
         // Another value is a miss, so the application replaces it.
-        var found = await _gate.CallAsync(() => store.GetAsync(KeyOf(key), cancellation: token)).ConfigureAwait(false);
-        if (found is not { Value: { Length: >= HeaderBytes, Span: [Format, ..] } value })
+        var found = await _gate.CallAsync(() => FindAsync(key, token)).ConfigureAwait(false);
+        if (found is not { Value: var value } || !IsEntry(value))
         {
             return null;
         }
@@ -40,7 +56,7 @@ internal sealed class KeyValueCache(KeyValueStore store, string prefix, TimeProv
             {
                 // If the condition fails, another caller has just renewed, replaced or removed the entry.
                 var renewal = KeyWrite.Append(found.Key, default).IfRevision(found.Revision).ExpireAfter(life);
-                await WriteAsync(renewal, token).ConfigureAwait(false);
+                await _gate.CallAsync(() => store.WriteAsync([renewal], token)).ConfigureAwait(false);
             }
             catch (RaftException refusal) when (refusal.Code == RaftErrorCode.NoSpace)
             {
@@ -70,8 +86,10 @@ internal sealed class KeyValueCache(KeyValueStore store, string prefix, TimeProv
         byte[] entry = [Format, .. new byte[HeaderBytes - 1], .. value];
         BinaryPrimitives.WriteInt64LittleEndian(entry.AsSpan(SlidingAt), options.SlidingExpiration?.Ticks ?? 0);
         BinaryPrimitives.WriteInt64LittleEndian(entry.AsSpan(AbsoluteAt), end?.UtcTicks ?? 0);
-        var put = KeyWrite.Put(KeyOf(key), entry);
-        await WriteAsync(LifeOf(entry) is { } life ? put.ExpireAfter(life) : put, token).ConfigureAwait(false);
+        await _gate.CallAsync(() => ChangeAsync(key, Put, token)).ConfigureAwait(false);
+
+        KeyWrite Put(Bytes stored) =>
+            LifeOf(entry) is { } life ? KeyWrite.Put(stored, entry).ExpireAfter(life) : KeyWrite.Put(stored, entry);
     }
 
     /// <inheritdoc/>
@@ -79,7 +97,7 @@ internal sealed class KeyValueCache(KeyValueStore store, string prefix, TimeProv
 
     /// <inheritdoc/>
     public Task RemoveAsync(string key, CancellationToken token = default) =>
-        WriteAsync(KeyWrite.Delete(KeyOf(key)), token);
+        _gate.CallAsync(() => ChangeAsync(key, KeyWrite.Delete, token));
 
     // The interface has synchronous methods, but the store has none.
 #pragma warning disable RS0030, VSTHRD002
@@ -99,16 +117,28 @@ internal sealed class KeyValueCache(KeyValueStore store, string prefix, TimeProv
 
     private static TimeSpan Limit(long ticks) => new(Math.Clamp(ticks, 1, KeyWrite.TimeToLiveMax.Ticks));
 
-    private async Task WriteAsync(KeyWrite write, CancellationToken token) =>
-        await _gate.CallAsync(() => store.WriteAsync([write], token)).ConfigureAwait(false);
-
-    // The byte 0xFF occurs in no text, so a hash never equals a short key.
-    private Bytes KeyOf(string key)
+    private async ValueTask<KeyValue?> FindAsync(string key, CancellationToken token)
     {
-        var whole = Encoding.UTF8.GetBytes(prefix + (key ?? throw new ArgumentNullException(nameof(key))));
-        return whole.Length <= KeyBytesMax
-            ? whole
-            : (byte[])[.. Encoding.UTF8.GetBytes(prefix), 0xFF, .. SHA256.HashData(whole)];
+        var own = store.GetAsync(KeyOf(prefix, key), cancellation: token);
+        if (Earlier is null)
+        {
+            return await own.ConfigureAwait(false);
+        }
+
+        var found = await Task.WhenAll(Earlier.FindAsync(key, token), own.AsTask()).ConfigureAwait(false);
+        return found[0] ?? found[1];
+    }
+
+    private async ValueTask<KeyWriteResult> ChangeAsync(
+        string key, Func<Bytes, KeyWrite> change, CancellationToken token)
+    {
+        var own = KeyOf(prefix, key);
+        if (Earlier is not null && await Earlier.FindAsync(key, token).ConfigureAwait(false) is { } earlier)
+        {
+            return await store.WriteAsync([change(earlier.Key), KeyWrite.Delete(own)], token).ConfigureAwait(false);
+        }
+
+        return await store.WriteAsync([change(own)], token).ConfigureAwait(false);
     }
 
     private TimeSpan? LifeOf(Bytes entry)

@@ -55,11 +55,21 @@ public sealed class RemoteGroup
         ChangeAsync(ChangeRequests.OfTransfer(target), cancellation);
 
     /// <summary>
-    /// Reads the state of the group on one store, as a file from which <c>sampan group restore</c> creates new stores:
+    /// Reads the current state of the group, as a file from which <c>sampan group restore</c> creates new stores:
     /// write all parts to it, in this order. The file is complete if the enumeration ends without an exception.
     /// </summary>
+    // Otherwise a call with the token `default` would be ambiguous.
+    [OverloadResolutionPriority(1)]
     public IAsyncEnumerable<ReadOnlyMemory<byte>> ReadBackupAsync(CancellationToken cancellation = default) =>
-        _channel.ReadBackupAsync(hasMessages: false, cancellation);
+        ReadBackupAsync(ReadConsistency.Linearizable, cancellation);
+
+    /// <summary>
+    /// The same with a consistency. <see cref="ReadConsistency.Local"/> needs only one store, so the latest commands
+    /// can be missing.
+    /// </summary>
+    public IAsyncEnumerable<ReadOnlyMemory<byte>> ReadBackupAsync(
+        ReadConsistency consistency, CancellationToken cancellation = default) =>
+        _channel.ReadBackupAsync(hasMessages: false, consistency == ReadConsistency.Local, cancellation);
 
     /// <summary>Lets one store take a snapshot, and returns that store.</summary>
     internal async Task<ulong> TakeSnapshotAsync(CancellationToken cancellation) =>
@@ -71,7 +81,8 @@ public sealed class RemoteGroup
 
     /// <summary>For group 0, reads the file of <c>sampan backup</c>, with or without all messages.</summary>
     internal IAsyncEnumerable<ReadOnlyMemory<byte>> ReadClusterAsync(
-        bool hasMessages, CancellationToken cancellation) => _channel.ReadBackupAsync(hasMessages, cancellation);
+        bool hasMessages, CancellationToken cancellation) =>
+        _channel.ReadBackupAsync(hasMessages, isLocal: false, cancellation);
 
     /// <summary>For a region, reads all keys of the cluster with a prefix, as the parts of an export.</summary>
     internal IAsyncEnumerable<ReadOnlyMemory<byte>> ExportAsync(Bytes prefix, CancellationToken cancellation) =>
@@ -202,9 +213,16 @@ public sealed class RemoteGroup<TState>
     public Task ChangeMembershipAsync(MembershipChange change, CancellationToken cancellation = default) =>
         _group.ChangeMembershipAsync(change, cancellation);
 
-    /// <inheritdoc cref="RemoteGroup.ReadBackupAsync"/>
+    /// <inheritdoc cref="RemoteGroup.ReadBackupAsync(CancellationToken)"/>
+    // Otherwise a call with the token `default` would be ambiguous.
+    [OverloadResolutionPriority(1)]
     public IAsyncEnumerable<ReadOnlyMemory<byte>> ReadBackupAsync(CancellationToken cancellation = default) =>
         _group.ReadBackupAsync(cancellation);
+
+    /// <inheritdoc cref="RemoteGroup.ReadBackupAsync(ReadConsistency, CancellationToken)"/>
+    public IAsyncEnumerable<ReadOnlyMemory<byte>> ReadBackupAsync(
+        ReadConsistency consistency, CancellationToken cancellation = default) =>
+        _group.ReadBackupAsync(consistency, cancellation);
 
     /// <inheritdoc cref="RemoteGroup.TransferLeadershipAsync"/>
     public Task TransferLeadershipAsync(StoreId target = default, CancellationToken cancellation = default) =>

@@ -97,6 +97,9 @@ public sealed class SampanClient : IAsyncDisposable, IDisposable
     /// <summary>The log of the application; null if it has not registered this client.</summary>
     internal ILogger? Logger { get; init; }
 
+    /// <summary>The scope of the service that has registered this client.</summary>
+    internal Base.NameScope? Scope { get; init; }
+
     /// <summary>Whether each call runs code of the application, which can depend on the caller.</summary>
     internal bool CallsApplication { get; init; }
 
@@ -172,6 +175,7 @@ public sealed class SampanClient : IAsyncDisposable, IDisposable
         return new KeyValueStore(directory, _requestTimeout, _time)
         {
             Activities = _activities,
+            Scope = Scope ?? Base.NameScope.Default,
             Warn = Warn,
         };
 

@@ -3,7 +3,9 @@ using Microsoft.Extensions.Caching.Distributed;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Logging;
+using Sampan.Base;
 using Sampan.Calls;
+using Sampan.Earlier;
 using Sampan.Wire;
 
 namespace Sampan;
@@ -73,6 +75,7 @@ public static class SampanClientServiceExtensions
                 provider.GetService<TimeProvider>() ?? SampanClient.RealTime)
             {
                 Logger = provider.GetService<ILogger<SampanClient>>(),
+                Scope = provider.GetService<NameScope>(),
                 CallsApplication = grpc is not null || options.Channel is not null,
             };
         });
@@ -83,16 +86,18 @@ public static class SampanClientServiceExtensions
     /// <c>HybridCache</c> use. It needs <c>AddSampanServices</c>, <c>AddSampanClient</c> or <c>AddKeyValues</c>.
     /// </summary>
     /// <param name="services">The services of the application.</param>
-    /// <param name="prefix">The beginning of all keys of the cache. Applications with one prefix share entries.</param>
-    public static IServiceCollection AddSampanCache(this IServiceCollection services, string prefix = "cache/")
+    /// <param name="prefix">
+    /// The beginning of all keys of the cache. Applications with one prefix share entries, also across environments. By
+    /// default, each service of each environment has its own prefix below <c>cache/</c>.
+    /// </param>
+    public static IServiceCollection AddSampanCache(this IServiceCollection services, string? prefix = null)
     {
-        ArgumentException.ThrowIfNullOrEmpty(prefix);
-        return services.AddSingleton<IDistributedCache>(provider => new KeyValueCache(
-            provider.GetService<KeyValueStore>() ?? provider.GetService<SampanClient>()?.KeyValues()
-                ?? throw new InvalidOperationException(
-                    "AddSampanCache needs AddSampanServices, AddSampanClient or AddKeyValues."),
-            prefix,
-            provider.GetService<TimeProvider>() ?? SampanClient.RealTime));
+        if (prefix is not null)
+        {
+            ArgumentException.ThrowIfNullOrEmpty(prefix);
+        }
+
+        return services.AddSingleton<IDistributedCache>(provider => CreateCache(provider, prefix));
     }
 
     /// <summary>Adds a client unless the application has one. A later <c>AddSampanClient</c> replaces it.</summary>
@@ -103,11 +108,27 @@ public static class SampanClientServiceExtensions
         return services;
     }
 
+    private static KeyValueCache CreateCache(IServiceProvider provider, string? prefix)
+    {
+        var store = provider.GetService<KeyValueStore>() ?? provider.GetService<SampanClient>()?.KeyValues()
+            ?? throw new InvalidOperationException(
+                "AddSampanCache needs AddSampanServices, AddSampanClient or AddKeyValues.");
+        var scope = provider.GetService<NameScope>() ?? NameScope.Default;
+        var time = provider.GetService<TimeProvider>() ?? SampanClient.RealTime;
+        return new KeyValueCache(store, prefix ?? scope.CachePrefix, time)
+        {
+            Earlier = prefix is null ? UnownedEntries.Of(scope, store) : null,
+        };
+    }
+
     private static string NameOf(string address) => $"Sampan {address}";
 
     private sealed class DefaultClient(Func<SampanClientOptions> options)
     {
         public SampanClient Create(IServiceProvider provider) =>
-            new(options(), provider.GetService<TimeProvider>() ?? SampanClient.RealTime);
+            new(options(), provider.GetService<TimeProvider>() ?? SampanClient.RealTime)
+            {
+                Scope = provider.GetService<NameScope>(),
+            };
     }
 }

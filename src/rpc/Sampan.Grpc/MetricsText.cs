@@ -12,6 +12,9 @@ internal sealed class MetricsText
     /// <summary>If set, it also receives the samples as values, except those whose labels are given as text.</summary>
     internal List<MetricSample>? Values { get; init; }
 
+    /// <summary>If set, it replaces the values of the labels <c>topic</c> and <c>group</c>.</summary>
+    internal Func<string, string>? HideName { get; init; }
+
     /// <summary>Writes a gauge: a value that can rise and fall.</summary>
     public void Gauge(string name, string help, double value)
     {
@@ -98,8 +101,11 @@ internal sealed class MetricsText
         Values?.Add(new($"{name}_count", _family.Help, IsCounter: true, counts.Sum(), labels));
     }
 
-    private static string Format((string Name, string Value)[] labels) =>
-        string.Join(',', labels.Select(label => $"{label.Name}=\"{Escape(label.Value)}\""));
+    private string Format((string Name, string Value)[] labels) =>
+        string.Join(',', labels.Select(label => $"{label.Name}=\"{Escape(ValueOf(label))}\""));
+
+    private string ValueOf((string Name, string Value) label) =>
+        HideName is { } hide && label.Name is ("topic" or "group") ? hide(label.Value) : label.Value;
 
     private static string Escape(string value) => value.Replace("\\", "\\\\", StringComparison.Ordinal)
         .Replace("\"", "\\\"", StringComparison.Ordinal).Replace("\n", "\\n", StringComparison.Ordinal);

@@ -39,6 +39,7 @@ internal sealed class StoreServer : IAsyncDisposable
     private readonly ServerInstruments _instruments = new();
     private readonly GrpcHealth _health = new();
     private readonly ClientSockets _clients = new();
+    private NameRights? _nameRights;
     private ClientTls? _tls;
     private PeerRoundTrips? _roundTrips;
     private WebApplication? _web;
@@ -243,6 +244,7 @@ internal sealed class StoreServer : IAsyncDisposable
         await Member.DisposeAsync().ConfigureAwait(false);
         _host.Dispose();
         _clients.Dispose();
+        _nameRights?.Dispose();
         if (_web is not null)
         {
             Log.Stopped(_logger);
@@ -277,14 +279,17 @@ internal sealed class StoreServer : IAsyncDisposable
         var cluster = new ClusterEndpoints(Core.Cluster, Core.Regions, _options.Self.Id)
         {
             Process = _host.NextRandom(),
+            HasAlarmFile = _options.AlarmFilePath.Length > 0,
         };
         var http = new HttpEndpoints(_metrics, health, cluster, Member.Etcd.Options.RequestTimeout);
         var page = _options.HasPage ? new ClusterPage(new PageOrigins(_options, directory, _time), _relay) : null;
-        _relay.Serve(http.AnswerAsync);
-        var answer = Member.Parts.Aggregate((RequestDelegate)http.AnswerAsync, (next, part) => part.Before(next));
+        var rights = _nameRights = new NameRights(Core, Member.Etcd);
+        RequestDelegate guarded = request => http.AnswerAsync(request, rights);
+        _relay.Serve(guarded);
+        var answer = Member.Parts.Aggregate(guarded, (next, part) => part.Before(next));
         return (
             ClientPort.Build(Core, _clients, _tls, services, _health, page, answer),
-            MetricsPort.Build(_options, _clients, _tls, http.AnswerAsync, Core.Logs));
+            MetricsPort.Build(_options, _clients, _tls, request => http.AnswerAsync(request, rights: null), Core.Logs));
     }
 
     private IEnumerable<StoreJob> DeclareProcessJobs()

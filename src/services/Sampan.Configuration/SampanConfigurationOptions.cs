@@ -81,8 +81,8 @@ public sealed record SampanConfigurationOptions
     internal string ServiceName => Service ?? Documents.LastOrDefault() ?? "keys";
 
     /// <summary>
-    /// Requires that a section can be bound to a type and that its data annotations are satisfied. A release that
-    /// violates this is not used, and <c>sampan config status</c> shows the reason.
+    /// Requires that a section can be bound to a type and that its data annotations are satisfied, also those of
+    /// nested classes. A release that violates this is not used, and <c>sampan config status</c> shows the reason.
     /// </summary>
     /// <remarks>
     /// With the builders of hosts, the section also contains the values of the program's other sources. With a plain

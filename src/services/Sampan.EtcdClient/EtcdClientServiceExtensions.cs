@@ -57,6 +57,7 @@ public static class EtcdClientServiceExtensions
         }
 
         return services
+            .AddSingleton(NameScopes.Read)
             .AddSingleton(provider => connect(
                 provider.GetService<ILoggerFactory>()?.CreateLogger("Sampan.EtcdClient") ?? NullLogger.Instance))
             .AddSingleton(provider => share(provider.GetRequiredService<EtcdConnection>()));

@@ -277,6 +277,8 @@ public sealed class EtcdConnection : IDisposable
             }
             catch (RpcException exception) when (CallFailure.IsTemporary(exception))
             {
+                // The new token can expire while the cluster is unavailable.
+                mayLogIn = true;
                 failures[endpoint.Address.GetLeftPart(UriPartial.Authority)] = CallFailure.ReasonOf(exception);
                 TlsFailure = FindTlsFailure(endpoint, exception) ?? TlsFailure;
                 isTimeout &= exception.StatusCode == StatusCode.DeadlineExceeded;

@@ -24,6 +24,7 @@ public static class SampanTenantExtensions
     internal static IServiceCollection AddCurrentTenant(this IServiceCollection services)
     {
         services.TryAddSingleton(provider => new CurrentTenant(provider));
+        EarlyEndpoints.AddTo(services);
         return services;
     }
 }

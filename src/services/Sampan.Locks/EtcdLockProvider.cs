@@ -70,6 +70,14 @@ public sealed class EtcdLockProvider : IDistributedLockProvider
             {
                 session.Lose("the cluster has ended its lease");
             }
+            catch (EtcdException denial) when (denial.Code == StatusCode.PermissionDenied)
+            {
+                throw new EtcdException(
+                    $"{denial.Message} for {prefix}. A service may use the locks whose names begin with SERVICE/, and "
+                    + "those of `sampan grant SERVICE --lock NAME`.",
+                    denial.Code,
+                    denial);
+            }
             catch
             {
                 _ = key.DeleteAsync();

@@ -4,6 +4,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
+using Sampan.Claims;
 using Sampan.Connections;
 using Sampan.Locking;
 
@@ -22,7 +23,7 @@ public static class SampanLockExtensions
     /// <code>
     /// builder.Services.AddSampanLocks();
     ///
-    /// await using var handle = await locks.AcquireLockAsync("import", TimeSpan.FromSeconds(30));
+    /// await using var handle = await locks.AcquireLockAsync("payments/import", TimeSpan.FromSeconds(30));
     /// </code>
     /// </example>
     public static IServiceCollection AddSampanLocks(this IServiceCollection services)
@@ -97,6 +98,7 @@ public static class SampanLockExtensions
         }
 
         services.AddSampanLocks().AddSingleton(new LeaderName(name));
+        services.Configure<DeclaredNames>(names => names.All.Add(new DeclaredName(DeclaredName.Lock, name)));
         services.TryAddScoped<LeaderScope>();
         services.TryAddScoped(provider => provider.GetRequiredService<LeaderScope>().Leadership);
         services.TryAddScoped<T>();

@@ -7,8 +7,8 @@ public sealed record SampanLockOptions
 
     /// <summary>
     /// How long an object of a leader service may need to stop when another instance shall continue its work: because
-    /// the program stops, or because a shard moves. After this time the lock is released although the object still
-    /// runs, and only the receiver's check of the fencing token prevents that both work. The default is 30 seconds.
+    /// the program stops, or because a shard moves. After this time, the instance raises the alarm
+    /// <c>leaders.NAME</c>. It keeps the lock until the object has stopped. The default is 30 seconds.
     /// </summary>
     public TimeSpan HandOverTime { get; set; } = TimeSpan.FromSeconds(30);
 

@@ -10,7 +10,7 @@ public interface IMessageHandler<T>
 {
     /// <summary>
     /// Handles a message. After a crash, the same message can arrive again. If this method throws, the message is
-    /// retried later; a <see cref="RejectedMessageException"/> makes it a dead letter at once.
+    /// retried, and later messages with its key wait. A <see cref="RejectedMessageException"/> makes it a dead letter.
     /// </summary>
     /// <param name="message">The message.</param>
     /// <param name="stop">

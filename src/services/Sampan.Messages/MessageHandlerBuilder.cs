@@ -25,15 +25,22 @@ public sealed class MessageHandlerBuilder
         Set(Settings with { Group = TopicNames.Check(group, nameof(group)) });
 
     /// <summary>
-    /// Keeps the order of a key after a failure too. A failed message is retried in place until it succeeds or is
-    /// rejected, and later messages with its key wait. The last delay of <see cref="RetryAfter"/> is repeated.
+    /// States that the order of a key does not matter. Later messages then overtake one that fails, which becomes a
+    /// dead letter after its last retry. All handlers of the topic in the consumer group must state this.
     /// </summary>
-    public MessageHandlerBuilder InOrder() => Set(Settings with { IsInOrder = true });
+    public MessageHandlerBuilder Unordered() => Set(Settings with { IsUnordered = true });
 
     /// <summary>
-    /// Sets the delay before each retry. The default is 10 seconds, 1 minute, 10 minutes and 1 hour; with
-    /// <see cref="InOrder"/>, it is 1 second, 10 seconds and 1 minute. Without delays, a message that fails becomes a
-    /// dead letter at once.
+    /// Undoes <see cref="Unordered"/>, and so restores the default: a failed message is retried until it succeeds, is
+    /// rejected or is skipped, and later messages with its key wait.
+    /// </summary>
+    public MessageHandlerBuilder InOrder() => Set(Settings with { IsUnordered = false });
+
+    /// <summary>
+    /// Sets the delay before each retry. For a message with a key, the default is 1 second, 10 seconds and 1 minute,
+    /// and the last delay is repeated. Without a key, or with <see cref="Unordered"/>, the default is 10 seconds,
+    /// 1 minute, 10 minutes and 1 hour, and then the message becomes a dead letter. Without delays, each exception of
+    /// the handler rejects its message.
     /// </summary>
     public MessageHandlerBuilder RetryAfter(params TimeSpan[] delays)
     {
@@ -66,7 +73,7 @@ public sealed class MessageHandlerBuilder
         ? Set(Settings with { IsRaw = true })
         : throw new InvalidOperationException($"The handler reads {_type.Name}; Raw needs byte[] or string.");
 
-    /// <summary>Passes null for a message without a value (a tombstone), which is otherwise a dead letter.</summary>
+    /// <summary>Passes null for a message without a value (a tombstone), which otherwise cannot be read.</summary>
     public MessageHandlerBuilder AllowNull() => !_type.IsValueType || Nullable.GetUnderlyingType(_type) is not null
         ? Set(Settings with { AllowsNull = true })
         : throw new InvalidOperationException($"The handler reads {_type.Name}; AllowNull needs {_type.Name}?.");

@@ -10,7 +10,7 @@ public sealed record MessageOptions
 
     /// <summary>
     /// The ID, with up to 200 characters; by default a new one. A transactional handler handles only the
-    /// first message with an ID. If the message has a tenant, its ID is <c>TENANT/ID</c>.
+    /// first message of each type with an ID. If the message has a tenant, its ID is <c>TENANT/ID</c>.
     /// </summary>
     public string? Id { get; init; }
 

@@ -71,6 +71,8 @@ public static class SampanMessageExtensions
 
             return new Handler(builder, settings, new HandlerCall<T, THandler>(provider, client.Json, settings));
         });
+        services.AddSingleton<IHostedService>(provider => new GroupCheck(
+            provider.GetServices<Handler>().First(one => one.Builder == builder).Call, ClientOf(provider).Time));
         services.AddSingleton(provider => CreateConsumer(builder, provider));
         return builder;
     }
@@ -176,7 +178,7 @@ public static class SampanMessageExtensions
                 + "with other handlers, because its messages have no type. Send a class or a record instead.");
         }
 
-        var group = new HandlerGroup(provider, ClientOf(provider), settings);
+        var group = new HandlerGroup(provider, ClientOf(provider).Json, settings);
         handlers.ForEach(handler => group.Add(handler.Call));
         return new TopicConsumer(ClientOf(provider), ClusterOf(provider), settings, group.CallAsync);
 
@@ -186,9 +188,8 @@ public static class SampanMessageExtensions
 
     private static HandlerSettings Complete(MessageHandlerBuilder builder, IServiceProvider provider) =>
         builder.Settings.Complete(
-            provider.GetService<ServiceName>()?.Value,
-            provider.GetServices<MessageHandlerBuilder>().Select(other => other.Settings),
-            ClientOf(provider).Prefix);
+            provider.GetRequiredService<MessageFormat>().Scope,
+            provider.GetServices<MessageHandlerBuilder>().Select(other => other.Settings));
 
     private sealed record Handler(MessageHandlerBuilder Builder, HandlerSettings Settings, IHandlerCall Call)
     {

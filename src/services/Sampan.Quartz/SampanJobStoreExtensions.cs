@@ -7,6 +7,7 @@ using Microsoft.Extensions.Options;
 using Quartz;
 using Quartz.Extensibility;
 using Quartz.Serialization.SystemTextJson;
+using Sampan.Claims;
 using Sampan.Connections;
 using Sampan.Jobs;
 using Sampan.JobStorage;
@@ -20,18 +21,17 @@ public static class SampanJobStoreExtensions
 {
     /// <summary>
     /// Keeps jobs and triggers in the cluster. All instances of the program share them: each scheduled run executes on
-    /// one instance. The health check <c>jobs</c> reports when no job can start. Call <c>AddEtcdClient</c> too.
+    /// one instance, and a stop of the host waits for it. The health check <c>jobs</c> reports when no job can start.
+    /// Call <c>AddEtcdClient</c> too.
     /// </summary>
     /// <example>
     /// <code>
-    /// builder.Services.AddQuartz(quartz =>
-    /// {
-    ///     quartz.ConfigureScheduler(scheduler => scheduler.InstanceName = "reports");
-    ///     quartz.UseSampanStore();
-    /// });
+    /// builder.Services.AddQuartz(quartz => quartz.UseSampanStore());
     /// </code>
     /// </example>
-    /// <param name="quartz">The scheduler. Schedulers with the same name share their jobs.</param>
+    /// <param name="quartz">
+    /// The scheduler. Schedulers with the same name share their jobs. The default name is that of the service.
+    /// </param>
     /// <param name="configure">Changes the settings.</param>
     /// <exception cref="ArgumentException">A setting is wrong.</exception>
     public static IQuartzBuilder UseSampanStore(
@@ -44,7 +44,13 @@ public static class SampanJobStoreExtensions
         // Without an ID of its own, an instance gets one from its computer's name and the time.
         quartz.ConfigureScheduler(scheduler => scheduler.GenerateInstanceId |= string.Equals(
             scheduler.InstanceId, QuartzSchedulerOptions.DefaultInstanceId, StringComparison.Ordinal));
+        SetDefault<QuartzHostedServiceOptions>(quartz, hosted => hosted.WaitForJobsToComplete = true);
         var start = new SchedulerStart();
+        if (string.IsNullOrEmpty(quartz.SchedulerName))
+        {
+            NameByService(quartz, start);
+        }
+
         quartz.AddPlugin(_ => start);
         quartz.Services.Replace(FactoryOf(quartz.SchedulerName, start));
         var check = new JobStoreCheck(start);
@@ -53,10 +59,12 @@ public static class SampanJobStoreExtensions
             new HealthCheckRegistration(name, check, failureStatus: null, tags: null));
         if (options.RaiseAlarms)
         {
-            quartz.AddJobListener(provider => new JobAlarms(Require<EtcdConnection>(provider), LoggerOf(provider)));
+            quartz.AddJobListener(
+                provider => new JobAlarms(Require<EtcdConnection>(provider), start, LoggerOf(provider)));
         }
 
         AddTenants(quartz);
+        DeclareName(quartz, start);
         return quartz.UseJobStore(provider =>
         {
             var services = ServicesOf(provider, start);
@@ -69,6 +77,49 @@ public static class SampanJobStoreExtensions
             return new TenantJobStore(store, services);
         });
     }
+
+    // Options are configured in the order of their registrations, so every setting of the application follows this one.
+    private static void SetDefault<T>(IQuartzBuilder quartz, Action<T> configure)
+        where T : class
+    {
+        var name = quartz.SchedulerName ?? Options.DefaultName;
+        quartz.Services.Insert(0, ServiceDescriptor.Singleton<IConfigureOptions<T>>(
+            new ConfigureNamedOptions<T>(name, configure)));
+    }
+
+    private static void NameByService(IQuartzBuilder quartz, SchedulerStart start)
+    {
+        // An application can state Quartz's default name too. Only the identity of this text tells the two apart.
+        var unstated = new string(QuartzSchedulerOptions.DefaultInstanceName.AsSpan());
+        SetDefault<QuartzSchedulerOptions>(quartz, scheduler => scheduler.InstanceName = unstated);
+        quartz.Services.AddOptions<QuartzSchedulerOptions>().PostConfigure<IServiceProvider>((scheduler, provider) =>
+        {
+            var name = ApplicationOf(provider);
+            if (ReferenceEquals(scheduler.InstanceName, unstated)
+                && name is not (null or "" or QuartzSchedulerOptions.DefaultInstanceName))
+            {
+                scheduler.InstanceName = name;
+                start.IsNamedByDefault = true;
+            }
+        });
+    }
+
+    // The role of a service always allows the scheduler with the default name.
+    private static void DeclareName(IQuartzBuilder quartz, SchedulerStart start)
+    {
+        var key = quartz.SchedulerName;
+        quartz.Services.AddOptions<DeclaredNames>().Configure<IOptionsMonitor<QuartzSchedulerOptions>>((names, all) =>
+        {
+            var name = all.Get(key).InstanceName;
+            if (!start.IsNamedByDefault)
+            {
+                names.All.Add(new DeclaredName(DeclaredName.Scheduler, name));
+            }
+        });
+    }
+
+    private static string? ApplicationOf(IServiceProvider provider) =>
+        NameScopes.Of(provider).Service ?? provider.GetService<IHostEnvironment>()?.ApplicationName;
 
     private static void AddTenants(IQuartzBuilder quartz)
     {
@@ -102,8 +153,7 @@ public static class SampanJobStoreExtensions
             Lifetime = provider.GetService<InstanceLifetime>(),
             Interrupt = id => InterruptAsync(provider, name, id),
             Logger = LoggerOf(provider),
-            Application = provider.GetService<ServiceName>()?.Value
-                ?? provider.GetService<IHostEnvironment>()?.ApplicationName,
+            Application = ApplicationOf(provider),
             Tenants = provider.GetRequiredService<CurrentTenant>(),
             Threads = provider.GetRequiredService<IThreadPool>(),
         };

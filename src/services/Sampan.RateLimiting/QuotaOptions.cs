@@ -10,19 +10,15 @@ namespace Sampan;
 /// The rule of a quota: <see cref="PerSecond"/>, or <see cref="Permits"/> and <see cref="Window"/>. It applies to all
 /// instances together.
 /// </summary>
-/// <remarks>
-/// With <c>options.Check&lt;QuotaOptions&gt;("Quotas:orders")</c>, a release of the configuration with a wrong rule is
-/// rejected as a whole.
-/// </remarks>
 public sealed record QuotaOptions : IValidatableObject
 {
     /// <summary>The default of <see cref="Partitions"/>.</summary>
     internal const int PartitionsDefault = 10_000;
 
-    private const int PerSecondMax = 10_000_000, PermitsMax = 10_000_000;
+    /// <summary>The largest value of <see cref="Partitions"/>, which each instance keeps in memory.</summary>
+    internal const int PartitionsMax = 100_000;
 
-    // Each instance keeps all partitions in memory.
-    private const int PartitionsMax = 100_000;
+    private const int PerSecondMax = 10_000_000, PermitsMax = 10_000_000;
 
     // A permit counts for a second longer than its window. Below this, the quota could not be used up.
     private static readonly TimeSpan _windowMin = TimeSpan.FromSeconds(10);
@@ -44,8 +40,8 @@ public sealed record QuotaOptions : IValidatableObject
     public TimeSpan? Window { get; set; }
 
     /// <summary>
-    /// How many partitions, such as users, can have permits at the same time: 1 to 100,000. The default is 10,000.
-    /// Requests of further partitions are rejected until others have been idle for a window.
+    /// How many partitions, such as users, are counted in the etcd keys: 1 to 100,000. The default is 10,000. The
+    /// key-value store counts any number of further ones.
     /// </summary>
     public int? Partitions { get; set; }
 
@@ -81,7 +77,7 @@ public sealed record QuotaOptions : IValidatableObject
         var limit = PerSecond is null
             ? $"{Permits} in {Window}"
             : $"{PerSecond} per second, {WhenDisconnected ?? DisconnectedMode.KeepShare} when disconnected";
-        return Partitions is null ? limit : $"{limit}, at most {Partitions} partitions";
+        return Partitions is null ? limit : $"{limit}, {Partitions} partitions in etcd keys";
     }
 
     /// <summary>Reads the rule of a section.</summary>

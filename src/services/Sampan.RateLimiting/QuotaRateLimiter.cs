@@ -50,8 +50,10 @@ public sealed class QuotaRateLimiter : RateLimiter
     /// <summary>All permits that were rejected.</summary>
     internal long Rejected => _permits.Rejected + _partitionPermits.Rejected;
 
-    /// <summary>Whether new partitions are rejected for lack of room.</summary>
-    internal bool IsCrowded => _counts.IsCrowded;
+    /// <summary>Why the quota cannot count all its partitions in the cluster; null if it can.</summary>
+    internal string? Problem => _counts.KeyValuesProblem is { } reason
+        ? $"The quota \"{Name}\" has many partitions, and cannot use the key-value store: {reason}"
+        : null;
 
     /// <summary>Completes when the limiter can give permits for the first time.</summary>
     internal Task Ready => Task.WhenAll(_counts.Ready, Shares?.Ready ?? Task.CompletedTask);
@@ -106,6 +108,7 @@ public sealed class QuotaRateLimiter : RateLimiter
         _ = loops.Start($"quota {Name}", ShareAsync);
         _ = loops.Start($"counts of the quota {Name}", _counts.FollowAsync);
         _ = loops.Start($"idle partitions of the quota {Name}", _counts.CleanAsync);
+        _ = loops.Start($"overflow of the quota {Name}", _counts.Overflow.RunAsync);
         _ = loops.Start($"rule of the quota {Name}", _stored.RunAsync);
     }
 

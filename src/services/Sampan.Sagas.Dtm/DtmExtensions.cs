@@ -3,7 +3,10 @@ using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
+using Sampan.Claims;
 using Sampan.Dtm;
+using Sampan.Steps;
+using Sampan.Tenants;
 
 namespace Sampan;
 
@@ -18,7 +21,7 @@ public static class DtmExtensions
     /// <code>
     /// builder.Services.AddDtm("http://bank-a/", "http://bank-b/");
     ///
-    /// app.MapDtm();
+    /// app.MapDtm().RequireAuthorization("services");
     /// </code>
     /// </example>
     /// <param name="services">The services of the program.</param>
@@ -28,12 +31,17 @@ public static class DtmExtensions
     {
         var allowed = new AllowedAddresses(addresses);
         SampanSagaExtensions.AddSagaClient(services);
+        EarlyEndpoints.AddTo(services);
         return services
+            .Configure<DeclaredNames>(names => names.All.Add(new DeclaredName(DeclaredName.Saga, "dtm")))
             .AddSingleton(provider => DtmRequests.Create(allowed, provider))
             .AddSingleton<IHostedService>(provider => provider.GetRequiredService<DtmRequests>().Host);
     }
 
-    /// <summary>Maps <c>/api/dtmsvr/submit</c> and the other endpoints that clients of DTM call.</summary>
+    /// <summary>
+    /// Maps <c>/api/dtmsvr/submit</c> and the other endpoints that clients of DTM call. The application starts only if
+    /// they have an authorization policy or <c>AllowAnonymous</c>.
+    /// </summary>
     public static IEndpointConventionBuilder MapDtm(this IEndpointRouteBuilder endpoints)
     {
         ArgumentNullException.ThrowIfNull(endpoints);
@@ -46,6 +54,6 @@ public static class DtmExtensions
         group.MapPost("submit", (RequestDelegate)requests.SubmitAsync);
         group.MapPost("abort", (RequestDelegate)requests.AbortAsync);
         group.Map("{operation}", (RequestDelegate)DtmRequests.RefuseAsync);
-        return group;
+        return AccessDecision.Require(group, nameof(MapDtm), "submit and abort transactions");
     }
 }

@@ -84,6 +84,15 @@ public sealed class SagaCall
     /// <summary>Whether this is the delivery of a message, which has no result.</summary>
     internal bool IsMessage { get; init; }
 
+    /// <summary>The class of the message; null if it has none.</summary>
+    internal string? MessageType { get; init; }
+
+    /// <summary>The groups of the message's handlers that have the name of the service.</summary>
+    internal IReadOnlyList<DerivedGroup> Groups { get; set; } = [];
+
+    /// <summary>Whether the application that executes the saga calls its own code.</summary>
+    internal bool IsStepInCode { get; init; }
+
     /// <summary>The JSON options of the application; null for the defaults of ASP.NET Core.</summary>
     internal JsonSerializerOptions? Json { get; set; }
 

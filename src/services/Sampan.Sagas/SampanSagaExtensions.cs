@@ -7,6 +7,7 @@ using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Http;
 using Microsoft.Extensions.Logging;
+using Sampan.Claims;
 using Sampan.Json;
 using Sampan.Records;
 using Sampan.Running;
@@ -71,6 +72,7 @@ public static class SampanSagaExtensions
         }
 
         services.AddSingleton(definition);
+        services.Configure<DeclaredNames>(names => names.All.Add(new DeclaredName(DeclaredName.Saga, name)));
         services.AddSingleton(provider => CreateOrders(definition, builder, provider));
         services.AddSingleton(provider => Create(definition, builder, provider));
         services.AddKeyedSingleton(name, (provider, _) => provider.GetRequiredService<Saga<T>>().Runner);
@@ -78,12 +80,14 @@ public static class SampanSagaExtensions
     }
 
     /// <summary>
-    /// Makes endpoints work for the tenant of the saga that calls them. The tenant is read from a header, so allow only
-    /// your own services to call these endpoints.
+    /// Makes endpoints work for the tenant of the saga that calls them. The tenant is read from a header, so the
+    /// application starts only if the endpoints have an authorization policy or <c>AllowAnonymous</c>.
     /// </summary>
     public static TBuilder WithSagaTenant<TBuilder>(this TBuilder endpoints)
         where TBuilder : IEndpointConventionBuilder
     {
+        AccessDecision.Require(endpoints, nameof(WithSagaTenant), "choose its tenant");
+
         // Parameters and controllers are created before a filter runs, and their constructors can read the tenant.
         endpoints.Add(endpoint =>
         {

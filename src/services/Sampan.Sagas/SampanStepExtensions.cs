@@ -3,6 +3,7 @@ using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.DependencyInjection;
 using Sampan.Inbox;
+using Sampan.Steps;
 using Sampan.Transactional;
 
 namespace Sampan;
@@ -15,6 +16,10 @@ public static class SampanStepExtensions
     /// <see cref="TransactionalAttribute{TDatabase}"/>. The inbox runs each call once, skips the undo of a step that
     /// has not run, and refuses a step that arrives after its undo.
     /// </summary>
+    /// <remarks>
+    /// The application starts only if the endpoint has <c>RequireAuthorization</c> or <c>AllowAnonymous</c>. Its route
+    /// group, an attribute of the class or a fallback policy can decide this too.
+    /// </remarks>
     /// <typeparam name="T">
     /// The type that the JSON body is read as. A body that lacks a member gets status 400.
     /// </typeparam>
@@ -25,7 +30,9 @@ public static class SampanStepExtensions
         where TStep : ISagaStep<T>
     {
         ArgumentNullException.ThrowIfNull(endpoints);
-        return endpoints.MapPost(pattern, new StepEndpoint<T, TStep>(endpoints.ServiceProvider).AnswerAsync);
+        var step = endpoints.MapPost(pattern, new StepEndpoint<T, TStep>(endpoints.ServiceProvider).AnswerAsync);
+        step.WithMetadata(AccessDecision.AttributesOf(typeof(TStep)));
+        return AccessDecision.Require(step, nameof(MapStep), $"run the step {typeof(TStep).Name}");
     }
 
     /// <summary>
@@ -35,17 +42,19 @@ public static class SampanStepExtensions
     /// <param name="services">The services of the application.</param>
     /// <param name="store">Returns the store. It is called once.</param>
     /// <param name="inboxPrefix">
-    /// The beginning of the inbox's keys. Two services that get the same calls need different prefixes.
+    /// The beginning of the inbox's keys. Services that state the same prefix share an inbox. By default, each service
+    /// has its own records below <c>sampan-inbox/</c>.
     /// </param>
     /// <param name="inboxRetention">How long the inbox remembers a call: from 30 days, the default, to 3,650.</param>
     public static IServiceCollection AddTransactions(
         this IServiceCollection services,
         Func<IServiceProvider, KeyValueStore> store,
-        string inboxPrefix = "sampan-inbox/",
+        string? inboxPrefix = null,
         TimeSpan? inboxRetention = null)
     {
         ArgumentNullException.ThrowIfNull(store);
-        ArgumentException.ThrowIfNullOrEmpty(inboxPrefix);
+        var prefix = inboxPrefix ?? Base.NameScope.Inbox;
+        ArgumentException.ThrowIfNullOrEmpty(prefix, nameof(inboxPrefix));
         var retention = KeyInbox.CheckRetention(inboxRetention ?? KeyInbox.KeepMin, nameof(inboxRetention));
         return TransactionalClasses
             .AddLoop<KeyTransaction>(services, provider => new KeyLoop(
@@ -54,7 +63,7 @@ public static class SampanStepExtensions
                 inboxPrefix,
                 retention))
             .AddKeyedSingleton(typeof(KeyTransaction), (provider, _) => store(provider))
-            .AddSingleton(provider => new KeyOrders(provider, inboxPrefix))
+            .AddSingleton(provider => new KeyOrders(provider, prefix))
             .AddHostedService(provider => provider.GetRequiredService<KeyOrders>())
             .AddScoped<KeyLoop.Slot>()
             .AddScoped(scope => scope.GetRequiredService<KeyLoop.Slot>().Keys ?? throw new InvalidOperationException(

@@ -336,7 +336,7 @@ public sealed class BackupCommandTests : IDisposable
         Assert.DoesNotMatch("cluster.backup", await RunAsync(["alarms", .. at]));
         Assert.NotNull(await member.GetAsync(BackupContents.DueKey));
         await RunAsync(["backup", "save", FilePath, "--alarm-after=never", .. at]);
-        Assert.Null(await member.GetAsync(BackupContents.DueKey));
+        Assert.Equal("9999-12-31 23:59:59Z", await member.GetAsync(BackupContents.DueKey));
         Assert.Matches(@"""regions"": \[\]", await RunAsync(["region", "list", "-w", "json", .. at]));
     }
 

@@ -52,11 +52,12 @@ public sealed class RegionCommandTests : IDisposable
 
         // Without the pause, the rule would split the region.
         Assert.Contains("It cannot be met yet", await RunAsync("rule", "set", "order/"), StringComparison.Ordinal);
-        Assert.Equal("Replaced the rule of order/.\n", await RunAsync(
+        Assert.Equal("Changed the rule of order/.\n", await RunAsync(
             "rule", "set", "order/", "--voters", "1", "--leader-zone", "north", "--keep-together", "2"));
         Assert.Contains("in north", await RunAsync("rule", "list"), StringComparison.Ordinal);
         Assert.Contains("no store is there; the zones are north", await FailAsync(
             "rule", "set", "a", "--leader-zone", "south"));
+        Assert.Contains("is c, but learners is 0", await FailAsync("rule", "set", "a", "--learner-zone", "c"));
         await RunAsync("rule", "set", "order/1/", "--leader-zone", "*", "--voter-zones", "*");
         Assert.Matches(@"order/1/\W+1\W+0\W+first 2 parts\W+voters learners", await RunAsync("rule", "list"));
         await RunAsync("rule", "remove", "order/1/");
@@ -110,7 +111,7 @@ public sealed class RegionCommandTests : IDisposable
     [InlineData("--for is '99d'; it must be a time", "region", "pause", "--for", "99d")]
     [InlineData("REGION is 'x'; it must be a number above 0, or a name such as q1.", "region", "merge", "x")]
     [InlineData("--voters is 2; it must be 1, 3, 5 or 7", "rule", "set", "a", "--voters", "2")]
-    [InlineData("--learner-zone is c, but learners is 0", "rule", "set", "a", "--learner-zone", "c")]
+    [InlineData("but learners is 0", "rule", "set", "a", "--learner-zone", "c", "--learners", "0")]
     public async Task Wrong_argument_is_named(string expected, params string[] command)
     {
         var run = await CommandRun.OfAsync(command);

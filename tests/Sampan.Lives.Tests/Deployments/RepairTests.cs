@@ -2,6 +2,7 @@ using System.Text;
 using Sampan.Health;
 using Sampan.Lives.Tests.Embedded;
 using Sampan.Lives.Tests.Machines;
+using Sampan.MultiRaft.Abstractions;
 
 namespace Sampan.Lives.Tests.Deployments;
 
@@ -9,6 +10,19 @@ namespace Sampan.Lives.Tests.Deployments;
 [Collection(Simulator.Shared)]
 public sealed class RepairTests(Simulator simulator)
 {
+    [Fact]
+    public Task A_store_without_a_majority_saves_its_copy_only_on_request() => simulator.RunAsync(world =>
+    {
+        var shop = Found(world, 3);
+        var last = shop.Members.Single(Leads);
+        Assert.All(shop.Members, member => Assert.Null(member.Call(store => store.SaveAsync(1, "/current"))));
+
+        shop.Members.Where(member => member != last).ToList().ForEach(member => member.Kill());
+
+        Assert.Contains("pass ReadConsistency.Local", last.Call(store => store.SaveAsync(1, "/old")));
+        Assert.Null(last.Call(store => store.SaveAsync(1, "/old", ReadConsistency.Local)));
+    });
+
     [Fact]
     public Task An_outvoted_leader_stops_at_once_and_takes_the_state_of_the_majority() => simulator.RunAsync(world =>
     {
@@ -19,7 +33,8 @@ public sealed class RepairTests(Simulator simulator)
 
         var (text, isUnready) = wrong.Running!.Guards.Problems.Single();
         Assert.True(isUnready && text.Contains("differs from that of store", StringComparison.Ordinal), text);
-        Assert.Contains("differs from that of store", wrong.Call(store => store.SaveAsync(1, "/saved")));
+        Assert.Contains(
+            "differs from that of store", wrong.Call(store => store.SaveAsync(1, "/saved", ReadConsistency.Local)));
         world.Await(() => WasRepaired(wrong));
         Assert.False(Leads(wrong));
         Assert.Null(shop.Check(wrong));

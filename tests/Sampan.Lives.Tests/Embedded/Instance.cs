@@ -48,6 +48,7 @@ internal sealed class Instance(World world, ulong id)
     public void Start(SampanOptions options, SampanGroups groups)
     {
         world.Note($"  start {id}, with founders [{string.Join(' ', options.Founders)}]");
+        options = options with { Certificates = SampanCertificates.None };
         var store = new SampanStore(options, groups, Computer.Launch(), new LoggerFactory([Computer]));
         _endMetrics = store.EndMetrics;
         _ = StartAsync(store, Computer.OpenAsync(() => store.Open()));

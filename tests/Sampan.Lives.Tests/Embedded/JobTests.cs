@@ -63,6 +63,50 @@ public sealed class JobTests(Simulator simulator)
         Assert.True(appended > before);
     });
 
+    [Fact]
+    public Task Commands_inside_the_work_of_a_former_leader_are_refused() => simulator.RunAsync(world =>
+    {
+        var application = Application.In(world);
+        Instance[] instances = [application.Add(), application.Add(), application.Add()];
+        application.Release();
+        Array.ForEach(instances, instance => application.Start(instance));
+        application.AssertLikeNew();
+        var groups = Array.ConvertAll(instances, instance => instance.Running!.Group<Journal>(1));
+        world.Await(() => Array.Exists(groups, one => one.Raft.Status.IsLeader));
+        var group = groups.Single(one => one.Raft.Status.IsLeader);
+        var (paused, returned) = (new TaskCompletionSource(), new TaskCompletionSource());
+        Task? inside = null, later = null;
+        _ = group.LeadAsync(
+            _ =>
+            {
+                later ??= ProposeAfterAsync(returned.Task);
+                return inside ??= ProposeAfterAsync(paused.Task);
+            },
+            CancellationToken.None);
+        world.Await(() => inside is not null);
+        var other = Array.FindIndex(groups, one => one != group);
+        var transfer = group.TransferLeadershipAsync(instances[other].Id);
+        world.Await(() => transfer.IsCompleted && groups[other].Raft.Status.IsLeader);
+
+        var outside = ProposeAfterAsync(Task.CompletedTask);
+        paused.SetResult();
+        world.Await(() => inside!.IsCompleted && outside.IsCompleted);
+        world.Pass(TimeSpan.FromSeconds(1));
+        returned.SetResult();
+        world.Await(() => later!.IsCompleted);
+
+        Assert.Equal(
+            RequestOutcome.NotApplied, Assert.IsType<RaftException>(inside!.Exception?.InnerException).Outcome);
+        Assert.Null(outside.Exception);
+        Assert.Null(later!.Exception);
+
+        async Task ProposeAfterAsync(Task begin)
+        {
+            await begin;
+            await group.ProposeAsync(new Journal.Append(0));
+        }
+    });
+
     private static Instance Found(World world)
     {
         var application = Application.In(world);

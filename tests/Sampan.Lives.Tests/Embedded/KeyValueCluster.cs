@@ -33,6 +33,7 @@ internal sealed class KeyValueCluster(World world, Instance[] instances)
             DataPath = Application.DataPath,
             RequestTimeout = TimeSpan.FromMinutes(1),
             Stores = instances.ToDictionary(one => one.Id, one => ListedStores.AddressOf(new(one.Id))),
+            Founders = [.. instances.Select(one => one.Id)],
         };
         Array.ForEach(instances, one => one.Start(settings with { Store = one.Id }, version: 0));
         world.Await(() => Array.TrueForAll(instances, one => one.Running is not null));

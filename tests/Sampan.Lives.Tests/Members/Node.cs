@@ -33,6 +33,7 @@ internal sealed class Node
             ["file-check-time"] = "20s",
             ["data-dir"] = DataPath,
             ["listen-peer-urls"] = "http://0.0.0.0:1",
+            ["peer-client-cert-auth"] = "false",
             ["initial-advertise-peer-urls"] = Url,
             ["listen-kafka-address"] = "0.0.0.0:2",
             ["advertise-kafka-address"] = $"{Computer.Host}:2",

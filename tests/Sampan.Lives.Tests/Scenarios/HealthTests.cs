@@ -6,6 +6,7 @@ using Sampan.Lives.Tests.Members;
 using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Queue.Machine;
+using Sampan.Regions.Health;
 using Sampan.Server.KeyValues;
 
 namespace Sampan.Lives.Tests.Scenarios;
@@ -38,7 +39,7 @@ public sealed class HealthTests(Simulator simulator)
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public Task A_replica_with_another_value_is_named_and_can_be_replaced(bool isBusy) => simulator.RunAsync(world =>
+    public Task A_replica_with_another_value_stops_serving_and_is_repaired(bool isBusy) => simulator.RunAsync(world =>
     {
         var cluster = new Administrator(world).Found(members: 3).Cluster;
         var wrong = cluster.Members[1];
@@ -53,9 +54,7 @@ public sealed class HealthTests(Simulator simulator)
         database.Write(batch);
 
         Assert.Contains("region 1 on m2 differ from", cluster.AwaitProblem("keys_differ"), StringComparison.Ordinal);
-        wrong.Stop();
-        wrong.Computer.Files.DeleteDirectory(Path.Combine(Members.Node.DataPath, "regions"));
-        wrong.Start();
+        cluster.AwaitProblem("keys_replaced");
         world.Pass(TimeSpan.FromSeconds(40));
 
         // If the log was compacted, the member reports the missing files until its next start.
@@ -73,6 +72,54 @@ public sealed class HealthTests(Simulator simulator)
             }
         }
     });
+
+    [Fact]
+    public Task A_replica_that_differs_serves_nothing_while_its_repair_waits() => simulator.RunAsync(world =>
+    {
+        var cluster = new Administrator(world).Found(members: 3).Cluster;
+        var wrong = cluster.Members[1];
+        cluster.Do("put", async member => await member.Keys.PutAsync("balance", "100"));
+
+        // A member repairs itself only once, until this folder is deleted.
+        wrong.Stop();
+        wrong.Computer.Files.CreateDirectory(Path.Combine(Members.Node.DataPath, "regions-damaged-1"));
+        wrong.Start();
+        cluster.AwaitNoProblem();
+        byte[] key = [0, 0, 0, 1, 0, 0, 0, 1, 4, .. "balance"u8];
+        var (database, batch) = (wrong.Running!.Core.Regions.Database, new StorageBatch());
+        Assert.True(database.TryRead(key, out var stored));
+        batch.Put(key, (byte[])[.. stored.Span[..^1], (byte)'1']);
+        database.Write(batch);
+        database.Flush();
+        cluster.AwaitProblem("file_damaged");
+
+        Assert.Contains("differs from that of the majority", ReadLocally(), StringComparison.Ordinal);
+        wrong.Restart();
+        world.Pass(TimeSpan.FromSeconds(1));
+        Assert.Contains("differs from that of the majority", ReadLocally(), StringComparison.Ordinal);
+        Assert.Null(cluster.Members[0].Call(async member => await member.Keys.PutAsync("other", "1")));
+
+        string ReadLocally() =>
+            $"{wrong.Call(async member => await member.Keys.GetAsync("balance", ReadConsistency.Local))}";
+    });
+
+    [Theory]
+    [InlineData("12 3", "123", "3")]
+    [InlineData("1 2", "123", "")]
+    [InlineData("1 2 3", "123", "")]
+    [InlineData("1 2", "12", "")]
+    [InlineData("12 3", "12345", "")]
+    [InlineData("4 123 5", "12345", "45")]
+    [InlineData("145 23", "123", "145")]
+    [InlineData("145 2", "123", "")]
+    [InlineData("1 2", "1", "2")]
+    public void Only_a_majority_of_the_voters_outvotes_a_replica(string parties, string voters, string outvoted)
+    {
+        var found = HashVote.FindOutvoted([.. parties.Split(' ').Select(StoresOf)], StoresOf(voters));
+        Assert.Equal(StoresOf(outvoted), found);
+
+        static ulong[] StoresOf(string digits) => [.. digits.Select(digit => (ulong)(digit - '0'))];
+    }
 
     [Theory]
     [InlineData(true)]

@@ -26,7 +26,7 @@ public sealed class OutboxTests(Simulator simulator)
         site.Write(Send("t", "k", "old"));
         site.Await("old");
         site.Cluster.Do("delete the topic", site.Topic.DeleteAsync);
-        Assert.Contains("the topic t does not exist", site.Refuse(Send("t", "k", "refused")), StringComparison.Ordinal);
+        Assert.Contains("the topic t was deleted", site.Refuse(Send("t", "k", "refused")), StringComparison.Ordinal);
 
         // These writes were admitted before the deletion.
         site.Plant("1", partition: 7);
@@ -61,12 +61,14 @@ public sealed class OutboxTests(Simulator simulator)
         site.Await("1 2");
     });
 
-    [Fact]
-    public Task A_row_keeps_its_partition_when_partitions_are_added() => simulator.RunAsync(world =>
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public Task A_row_keeps_its_partition_when_partitions_are_added(bool hasTopicId) => simulator.RunAsync(world =>
     {
         var site = new Site(world);
         var wide = new Messages(world, site.Cluster, "t", partitions: 7);
-        site.Return(site.Write(Send("t", "k", "1")), "1", partition: 0);
+        site.Return(site.Write(Send("t", "k", "1")), "1", partition: 0, hasTopicId ? site.ReadTopicId() : null);
         site.Cluster.Do("add partitions", member => member.Core.Queue.AddPartitionsAsync("t", 7, false, default));
 
         site.Cluster.Members[0].Restart();
@@ -74,6 +76,39 @@ public sealed class OutboxTests(Simulator simulator)
 
         site.Await("1 2", wide);
         site.Cluster.Do("read", async member => Assert.Equal(0, (await wide.ListAsync(member))[1].Offset));
+    });
+
+    [Fact]
+    public Task A_waiting_row_follows_its_key_into_a_new_topic_with_more_partitions() => simulator.RunAsync(world =>
+    {
+        var site = new Site(world);
+        var wide = new Messages(world, site.Cluster, "t", partitions: 7);
+        var deleted = site.ReadTopicId();
+        site.Cluster.Do("delete the topic", site.Topic.DeleteAsync);
+        site.Plant("1", partition: 0, deleted);
+
+        site.Cluster.Do("create it again", wide.CreateAsync);
+        site.Write(Send("t", "k", "2"));
+
+        site.Await("1 2", wide);
+        site.Cluster.Do("read", async member => Assert.Equal(1, (await wide.ListAsync(member))[1].Offset));
+    });
+
+    [Fact]
+    public Task A_restored_topic_is_not_taken_for_a_new_one() => simulator.RunAsync(world =>
+    {
+        var site = new Site(world);
+        var wide = new Messages(world, site.Cluster, "t", partitions: 7);
+        site.Return(site.Write(Send("t", "k", "1")), "1", partition: 0, site.ReadTopicId());
+        site.Cluster.Do("add partitions", member => member.Core.Queue.AddPartitionsAsync("t", 7, false, default));
+        var backup = site.Admin.Save();
+        site.Admin.StopAll();
+        Assert.True(site.Admin.TryRestore(backup));
+        site.Admin.Start(site.Cluster.Members);
+
+        site.Write(Send("t", "k", "2"));
+
+        site.Await("1 2", wide);
     });
 
     [Theory]
@@ -189,11 +224,20 @@ public sealed class OutboxTests(Simulator simulator)
 
         public Messages Topic { get; }
 
-        public static byte[] RowOf(string value, int? partition) =>
-        [
-            .. OutboxRow.Encode(DateTime.UnixEpoch.AddYears(99).Ticks, Send("t", "k", value).Operation.Operand.Span),
-            .. partition is { } number ? BitConverter.GetBytes(number) : [],
-        ];
+        // Without the ID of the topic, the partition is stored as version 0.4 does it.
+        public static byte[] RowOf(string value, int? partition, long? topicId = null)
+        {
+            var row = OutboxRow.Encode(
+                DateTime.UnixEpoch.AddYears(99).Ticks, Send("t", "k", value).Operation.Operand.Span);
+            return (partition, topicId) switch
+            {
+                ({ } number, { } id) => [.. row, .. OutboxRow.EncodeChoice(id, number)],
+                ({ } number, null) => [.. row, .. BitConverter.GetBytes(number)],
+                _ => row,
+            };
+        }
+
+        public long ReadTopicId() => Cluster.Members[0].Running!.Core.Queue.Catalog.View.FindTopic("t")!.Id;
 
         public ulong Write(KeyWrite write)
         {
@@ -211,15 +255,15 @@ public sealed class OutboxTests(Simulator simulator)
         }
 
         // Stores the row of a write.
-        public void Plant(string value, int? partition = null) =>
-            Write(Put(OutboxKeys.Of(Write(Put("any", "1"))), RowOf(value, partition)));
+        public void Plant(string value, int? partition = null, long? topicId = null) =>
+            Write(Put(OutboxKeys.Of(Write(Put("any", "1"))), RowOf(value, partition, topicId)));
 
         // Leaves a row as a relay would that has crashed after its delivery.
-        public void Return(ulong position, string value, int partition)
+        public void Return(ulong position, string value, int partition, long? topicId = null)
         {
             Await(value);
             _world.Pass(TimeSpan.FromSeconds(1));
-            Write(Put(OutboxKeys.Of(position), RowOf(value, partition)));
+            Write(Put(OutboxKeys.Of(position), RowOf(value, partition, topicId)));
         }
 
         public void Await(string values, Messages? topic = null) => Cluster.Do("receive the messages", async member =>

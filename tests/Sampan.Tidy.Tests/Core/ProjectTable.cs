@@ -185,7 +185,11 @@ internal static class ProjectTable
         new("EtcdClient", ProjectKind.Async, ["Base", "Io", "Protocol"], FirstEventId: 12000)
         {
             Namespace = Embedded,
-            Packages = [Protobuf, "Grpc.Net.Client", Logging],
+            Packages =
+            [
+                Protobuf, "Grpc.Net.Client", "Microsoft.Extensions.Configuration.Abstractions",
+                "Microsoft.Extensions.Hosting.Abstractions", Logging,
+            ],
             MayLock = true,
             MayInject = true,
         },
@@ -254,7 +258,11 @@ internal static class ProjectTable
             MayLock = true,
             MayInject = true,
         },
-        new("RateLimiting", ProjectKind.Async, ["Base", "EtcdClient", "Locks"], FirstEventId: 18000)
+        new(
+            "RateLimiting",
+            ProjectKind.Async,
+            ["Base", "Client", "EtcdClient", "KeyValues", "Locks", "MultiRaft.Abstractions"],
+            FirstEventId: 18000)
         {
             Namespace = Embedded,
             Packages = ["DistributedLock.Core"],
@@ -330,7 +338,7 @@ internal static class ProjectTable
                 "Store", "Transport", "Etcd", "Etcd.Machine", "Etcd.Runtime", "Grpc", "Protocol", "Engine", "Io",
                 "Raft", "MultiRaft", "Storage", "MultiRaft.Abstractions", "Model", "Base", "Discovery.Server", "Mvcc",
                 "Commands", "Embedding", "Alarms", "KeyValues", "Placement", "Regions", "Answers", "Wire",
-                "Queue.Catalog", "Queue.Machine", "Queue", "Operations",
+                "Queue.Catalog", "Queue.Machine", "Queue", "Operations", "EtcdClient",
             ],
             FirstEventId: 8000)
         {

@@ -29,11 +29,11 @@ public sealed class BackupTests : IDisposable
         await old[0].Group<Counter>(2).ProposeAsync(new Counter.Add(7));
         await old[1].Group<Counter>(1).ReadAsync(state => state.Sum);
         var former = old[0].Group<Counter>(1).Raft.Status;
-        // The last store needs no majority.
+        // A local copy needs no majority.
         await old[0].DisposeAsync();
         await old[2].DisposeAsync();
-        await old[1].Group<Counter>(1).SaveAsync(first);
-        await old[1].SaveAsync(2, second);
+        await old[1].Group<Counter>(1).SaveAsync(first, ReadConsistency.Local);
+        await old[1].SaveAsync(2, second, ReadConsistency.Local);
         await old[1].DisposeAsync();
 
         var restored = _addresses.Keys.Select(store => Restore(store, "new", first, second)).ToArray();
@@ -171,7 +171,8 @@ public sealed class BackupTests : IDisposable
         Task.WhenAll(stores.Select(store => store.DisposeAsync().AsTask()));
 
     private Task<SampanStore[]> StartAllAsync(string folder, string cluster) =>
-        Task.WhenAll(_addresses.Keys.Select(store => StartAsync(OptionsOf(store, folder, cluster))));
+        Task.WhenAll(_addresses.Keys.Select(
+            store => StartAsync(OptionsOf(store, folder, cluster) with { Founders = [.. _addresses.Keys] })));
 
     private async Task<string> SaveOneAsync()
     {

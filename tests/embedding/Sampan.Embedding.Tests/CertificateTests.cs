@@ -1,3 +1,4 @@
+using Sampan.Composition;
 using Sampan.Hosting.Tests;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.TestSupport.Network;
@@ -62,6 +63,41 @@ public sealed class CertificateTests : IDisposable
         Assert.False(Directory.Exists(options.DataPath));
     }
 
+    [Theory]
+    [InlineData("store-1:7001")]
+    [InlineData("192.0.2.7:7001")]
+    [InlineData("0.0.0.0:7001")]
+    public async Task A_port_beyond_loopback_needs_certificates_or_a_decision(string address)
+    {
+        var options = OptionsOf(1, 1);
+        options.Stores[1] = address;
+        OptionRules.CheckPort(options);
+        OptionRules.CheckPort(options with { Certificates = SampanCertificates.None });
+
+        options.Certificates = null;
+        var failure = await Assert.ThrowsAsync<ArgumentException>("Certificates", () => StartAsync(options));
+        Assert.Contains("set Sampan:Certificates to None", failure.Message, StringComparison.Ordinal);
+        Assert.False(Directory.Exists(options.DataPath));
+    }
+
+    [Theory]
+    [InlineData("127.0.0.1:7001")]
+    [InlineData("localhost:7001")]
+    [InlineData(null)]
+    public void A_store_on_loopback_or_without_a_port_needs_no_decision(string? address)
+    {
+        SampanOptions options = address is null ? new() : new() { Stores = { [1] = address, [2] = "store-2:7001" } };
+        Assert.Null(Record.Exception(() => OptionRules.CheckPort(options)));
+    }
+
+    [Fact]
+    public void Files_that_code_adds_to_None_are_not_ignored()
+    {
+        var options = new SampanOptions { Certificates = SampanCertificates.None };
+        options.Certificates.Certificate = "none.pem";
+        Assert.Throws<ArgumentException>("Certificates:Certificate", options.Validate);
+    }
+
     public void Dispose()
     {
         _authority.Dispose();
@@ -76,6 +112,7 @@ public sealed class CertificateTests : IDisposable
         {
             Store = store,
             Stores = _addresses.Where(one => one.Key <= (ulong)count).ToDictionary(),
+            Founders = [.. _addresses.Keys.Take(count)],
             DataPath = Path.Combine(folder, "data"),
             ElectionTimeout = TimeSpan.FromMilliseconds(500),
             RequestTimeout = TimeSpan.FromMinutes(1),

@@ -131,6 +131,7 @@ public sealed class ReplicatedStateTests : IAsyncLifetime, IDisposable
         {
             Store = id,
             Stores = _addresses,
+            Founders = [.. _addresses.Keys],
             DataPath = Path.Combine(_folder, "{Store}"),
             ElectionTimeout = TimeSpan.FromMilliseconds(500),
             RequestTimeout = TimeSpan.FromMinutes(2),

@@ -171,6 +171,7 @@ public sealed class TenantGroupTests : IAsyncLifetime
         {
             Store = store,
             Stores = _addresses,
+            Founders = [.. _addresses.Keys],
             Priorities = _priorities,
             DataPath = Path.Combine(_folder, "{Store}"),
             ElectionTimeout = TimeSpan.FromMilliseconds(500),

@@ -95,7 +95,7 @@ public sealed class HostTests : IDisposable
         using var taken = new TcpListener(IPAddress.Loopback, 0);
         taken.Start();
         var address = taken.LocalEndpoint.ToString();
-        var host = TestHost.Create(_folder, ("Stores:1", address), ("Stores:2", "127.0.0.1:1"));
+        var host = TestHost.Create(_folder, ("Stores:1", address), ("Stores:2", "127.0.0.1:1"), ("Founders", "1"));
         var failure = await Assert.ThrowsAsync<SampanException>(() => host.App.StartAsync());
         Assert.Equal(
             $"Cannot listen for other stores at {address} (setting Stores:1): the port is in use.", failure.Message);
@@ -126,7 +126,7 @@ public sealed class HostTests : IDisposable
     public async Task A_leader_that_stops_hands_over_and_the_others_continue()
     {
         // A store that stops waits for its successor only for one election timeout.
-        var settings = FreePorts.Take(3);
+        var settings = FreePorts.TakeFounders(3);
         var hosts = await Task.WhenAll(Enumerable.Range(1, 3).Select(store => TestHost.StartAsync(
             Path.Combine(_folder, $"{store}"), [("Store", $"{store}"), ("ElectionTimeout", "5s"), .. settings])));
         Assert.Equal([1, 2, 3], (await Task.WhenAll(hosts.Select(host => host.PostAsync(1)))).Order());
@@ -147,7 +147,8 @@ public sealed class HostTests : IDisposable
     [Trait("Level", "Slow")]
     public async Task A_store_that_waits_for_others_is_degraded_and_says_why()
     {
-        await using var host = await TestHost.StartAsync(_folder, [.. FreePorts.Take(3), ("RequestTimeout", "200ms")]);
+        await using var host = await TestHost.StartAsync(
+            _folder, [.. FreePorts.TakeFounders(3), ("RequestTimeout", "200ms")]);
         var health = await host.CheckAsync();
         for (var i = 0; i < 100 && !health.Description!.Contains("missing", StringComparison.Ordinal); i++)
         {
@@ -166,7 +167,7 @@ public sealed class HostTests : IDisposable
     [Trait("Level", "Slow")]
     public async Task A_store_that_began_alone_grows_although_the_others_call_themselves_founders()
     {
-        var settings = FreePorts.Take(4);
+        var settings = FreePorts.TakeFounders(4);
         await using (var alone = await TestHost.StartAsync(Path.Combine(_folder, "1")))
         {
             Assert.Equal(5, await alone.PostAsync(5));
@@ -189,6 +190,25 @@ public sealed class HostTests : IDisposable
         var refusal = await Assert.ThrowsAsync<RaftException>(() => hosts[1].Counter.TransferLeadershipAsync(store: 1));
         Assert.Equal("Store 1 cannot lead group 1, because it is not a member.", refusal.Message);
         await Task.WhenAll(hosts.Select(host => host.DisposeAsync().AsTask()));
+    }
+
+    /// <summary>As founders, the four new stores would create an empty group while the first store is down.</summary>
+    [Fact]
+    [Trait("Level", "Slow")]
+    public async Task Only_a_store_without_data_needs_Founders()
+    {
+        var settings = FreePorts.Take(5);
+        await using (var alone = await TestHost.StartAsync(Path.Combine(_folder, "1"), settings[0]))
+        {
+            Assert.Equal(5, await alone.PostAsync(5));
+        }
+
+        var failure = await Assert.ThrowsAsync<ArgumentException>(
+            () => TestHost.StartAsync(Path.Combine(_folder, "2"), [("Store", "2"), .. settings]));
+        Assert.StartsWith("Founders is \"\"; it must be the IDs of the stores that create the groups", failure.Message);
+
+        await using var first = await TestHost.StartAsync(Path.Combine(_folder, "1"), settings);
+        Assert.Equal(6, await first.PostAsync(1));
     }
 
     /// <summary>Settings stay as they are when founders leave, and other stores do not need all of them.</summary>
@@ -226,7 +246,7 @@ public sealed class HostTests : IDisposable
     [Trait("Level", "Slow")]
     public async Task A_store_that_was_removed_or_lost_its_disk_is_unready(bool isLost)
     {
-        var settings = FreePorts.Take(3);
+        var settings = FreePorts.TakeFounders(3);
         var hosts = await Task.WhenAll(Enumerable.Range(1, 3).Select(store => TestHost.StartAsync(
             Path.Combine(_folder, $"{store}"),
             [("Store", $"{store}"), ("RequestTimeout", store == 3 ? "200ms" : "1m"), .. settings])));
@@ -271,10 +291,10 @@ public sealed class HostTests : IDisposable
     {
         var (first, second, wrong) = FreePorts.Take(3) is [var a, var b, var c] ? (a, b, c.Value) : default;
         await using var one = await TestHost.StartAsync(
-            Path.Combine(_folder, "1"), ("Store", "1"), first, ("Stores:2", wrong));
+            Path.Combine(_folder, "1"), ("Store", "1"), first, ("Stores:2", wrong), ("Founders", "1, 2"));
         // The second store does not know where the first one is, either.
         await using var two = await TestHost.StartAsync(
-            Path.Combine(_folder, "2"), ("Store", "2"), ("Stores:1", wrong), second);
+            Path.Combine(_folder, "2"), ("Store", "2"), ("Stores:1", wrong), second, ("Founders", "1, 2"));
         one.App.Configuration["Sampan:Stores:2"] = "no address";
         ((IConfigurationRoot)one.App.Configuration).Reload();
         one.App.Configuration["Sampan:Stores:2"] = second.Value;

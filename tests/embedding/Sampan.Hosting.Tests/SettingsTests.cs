@@ -69,6 +69,15 @@ public sealed class SettingsTests
         Assert.Null(options.Certificates);
     }
 
+    [Fact]
+    public void Certificates_can_be_stated_to_be_none()
+    {
+        var options = Read("""{ "Certificates": "none" }""");
+        Assert.Equal(SampanCertificates.None, options.Certificates);
+        Assert.NotEqual(new SampanCertificates(), options.Certificates);
+        options.Validate();
+    }
+
     [Theory]
     [InlineData("1, 2")]
     [InlineData("1 2")]
@@ -84,6 +93,7 @@ public sealed class SettingsTests
     [InlineData("""{ "Stores": ["a:1", "b:1", "x"], "LeaseReads": "maybe" }""", "Sampan:LeaseReads is \"maybe\"")]
     [InlineData("""{ "Cluster": { "Name": "x" } }""", "Sampan:Cluster is \"a group of settings\"; it must be one")]
     [InlineData("""{ "Certificates": { "Cert": "x" } }""", "Sampan:Certificates:Cert is not a setting;")]
+    [InlineData("""{ "Certificates": "a.pem" }""", "Sampan:Certificates is \"a.pem\"; it must be None, or the")]
     [InlineData("""{ "Priorities": 5 }""", "Sampan:Priorities is \"5\"; it must be a priority for each store")]
     [InlineData("""{ "Priorities": { "1": -1 } }""", "Sampan:Priorities:1 is \"-1\"; it must be a number from 0")]
     public void A_mistake_is_named(string json, string message) =>

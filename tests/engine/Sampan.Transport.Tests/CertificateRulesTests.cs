@@ -1,4 +1,6 @@
+using System.Net;
 using System.Net.Security;
+using System.Net.Sockets;
 using System.Security.Authentication;
 using System.Security.Cryptography;
 using Sampan.TestSupport.Network;
@@ -107,6 +109,63 @@ public sealed class CertificateRulesTests : IDisposable
         AssertRefused(
             $"the certificate in {two.Certificate} does not allow this use",
             two with { ClientCertificate = null, ClientKey = null });
+    }
+
+    [Theory]
+    [InlineData(true, true, "Fits")]
+    [InlineData(true, false, "Fits")]
+    [InlineData(true, null, "Fits")]
+    [InlineData(false, true, "Foreign")]
+    [InlineData(false, false, "Wrong")]
+    [InlineData(false, null, "Foreign")]
+    [InlineData(null, true, "Fits")]
+    [InlineData(null, false, "Wrong")]
+    [InlineData(null, null, "Fits")]
+    public void The_known_host_counts_before_the_named_one(bool? fitsKnown, bool? fitsNamed, string fit) =>
+        Assert.Equal(fit, $"{HostRules.For(fitsKnown, fitsNamed)}");
+
+    /// <summary>The second store has the first one at localhost, but at a port where it does not answer.</summary>
+    [Theory]
+    [InlineData("localhost", "localhost:1", null, "Fits")]
+    [InlineData("wiki.example", "wiki.example:1", null, "Foreign")]
+    [InlineData("wiki.example", "localhost:1", null, "Wrong")]
+    [InlineData("wiki.example", "localhost:1", "store-1", "Fits")]
+    [Trait("Level", "Slow")]
+    public void A_store_that_connects_needs_a_certificate_for_its_host(
+        string host, string named, string? allowed, string fit)
+    {
+        _stores.Authority.Save(_stores.FolderOf(1), "store-1", host);
+        _one.Address = named;
+        using var silent = new Socket(SocketType.Stream, ProtocolType.Tcp);
+        silent.Bind(new IPEndPoint(IPAddress.Loopback, 0));
+        var second = _stores.Start(_two, TlsStores.OptionsOf(2, certificates: null) with
+        {
+            Tls = SettingsOf(2) with { AllowedNames = allowed is null ? [] : [allowed] },
+            Peers = [new(new(1), "localhost", Assert.IsType<IPEndPoint>(silent.LocalEndPoint).Port)],
+        });
+        Start(_one, 1, SettingsOf(1), (2, second));
+        if (fit is "Wrong")
+        {
+            _one.Hear("refused: the certificate of store 1 is not valid for the host in its own address");
+            Assert.Empty(_two.Decided);
+        }
+        else
+        {
+            _two.Hear("connected 1");
+            Assert.Equal(fit is "Foreign", _two.Decided.Take().HasForeignCertificate);
+        }
+    }
+
+    [Fact]
+    public void A_separate_certificate_for_connecting_needs_the_own_host_or_allowed_names()
+    {
+        _stores.Authority.Save(_stores.FolderOf(9), "store-1", "other.example");
+        var other = SettingsOf(9);
+        var settings = SettingsOf(1) with { ClientCertificate = other.Certificate, ClientKey = other.Key };
+        settings = settings with { OwnHost = "127.0.0.1" };
+        AssertRefused($"the certificate in {other.Certificate} is not valid for 127.0.0.1, only for other", settings);
+        _ = new CertificateSource(settings with { AllowedNames = ["store-1"] }, _stores.Time, _ => { });
+        _ = new CertificateSource(SettingsWithTwo(1) with { OwnHost = "127.0.0.1" }, _stores.Time, _ => { });
     }
 
     /// <summary>As in Go's programs, every certificate in the file is trusted, not only roots.</summary>

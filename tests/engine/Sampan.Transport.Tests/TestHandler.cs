@@ -54,7 +54,11 @@ internal sealed class TestHandler : ITransportHandler, IPeerEvents
         Boot = _boot,
         RecoveryGeneration = 0,
         RecordedReceiver = default,
+        Address = Address,
     };
+
+    /// <summary>The address in its hello.</summary>
+    public string? Address { get; set; }
 
     /// <summary>The handshake that it sends with a refusal.</summary>
     public Handshake? Shown { get; init; }

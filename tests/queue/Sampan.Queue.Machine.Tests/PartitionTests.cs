@@ -116,6 +116,19 @@ public sealed class PartitionTests
             replica.Machine.PlanRetention(First, new RetentionLimits(ageMs, bytes), replica.TimeTicks));
     }
 
+    [Theory]
+    [InlineData(3, -1, 0)]
+    [InlineData(4, -1, 4)]
+    [InlineData(9, -1, 8)]
+    [InlineData(10, -1, 10)]
+    [InlineData(0, 3000, 4)]
+    public void A_hold_keeps_old_files_but_not_those_above_the_size(long heldOffset, long bytes, long offset)
+    {
+        using var replica = Filled();
+        var limits = new RetentionLimits(AgeMilliseconds: 999, bytes, heldOffset);
+        Assert.Equal(offset, replica.Machine.PlanRetention(First, limits, replica.TimeTicks)?.Offset);
+    }
+
     [Fact]
     public void File_that_a_trim_closes_gets_no_further_batch()
     {

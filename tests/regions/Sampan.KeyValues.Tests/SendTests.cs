@@ -134,6 +134,25 @@ public sealed class SendTests
         Assert.Throws<InvalidOperationException>(() => Send("t", "k", "1").ExpireAfter(TimeSpan.FromDays(1)));
     }
 
+    // The stored numbers: two halves of the topic's ID 0x1A3_185C_5000 with the bit 30, and the partition 5.
+    [Theory]
+    [InlineData("", null, null)]
+    [InlineData("05000000", null, 5)]
+    [InlineData("070000000600000005000000", null, 5)]
+    [InlineData("8C06004000505C5805000000", 0x1A3_185C_5000, 5)]
+    [InlineData("070000008C06004000505C5805000000", 0x1A3_185C_5000, 5)]
+    [InlineData("8C06004000505C580500000002000000", null, 2)]
+    public void Only_the_last_choice_of_a_row_counts(string choices, long? topicId, int? partition)
+    {
+        byte[] value =
+            [.. OutboxRow.Encode(1, Send("t", "k", "1").Operation.Operand.Span), .. Convert.FromHexString(choices)];
+
+        var row = Assert.NotNull(OutboxRow.TryDecode(OutboxKeys.Of(7), revision: 7, value));
+
+        Assert.Equal((topicId, partition), (row.TopicId, row.Partition));
+        Assert.True(topicId is not { } id || value.AsSpan().EndsWith(OutboxRow.EncodeChoice(id, 5)));
+    }
+
     [Fact]
     public void A_damaged_row_is_no_row()
     {

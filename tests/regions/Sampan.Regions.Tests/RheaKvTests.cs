@@ -36,6 +36,7 @@ public sealed class RheaKvTests
                 Assert.Equal((name, expected), (name, await clients[i % 2].CallAsync(call)));
             }
 
+            await stores[i % 2].DeletePrefixAsync("sampan-sequence/");
             await stores[i % 2].DeleteRangeAsync(string.Empty, string.Empty);
         }
 

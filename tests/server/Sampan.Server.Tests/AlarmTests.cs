@@ -63,6 +63,39 @@ public sealed class AlarmTests : IDisposable
 
     [Fact]
     [Trait("Level", "Slow")]
+    public async Task The_alarms_of_a_root_with_services_are_sent_unless_the_roots_are_listed()
+    {
+        const string Instance = "/shop/eu/services/orders/10.0.0.7:80";
+        var options = TestStore.OptionsOf(1, _folder)[0];
+        await using (var listed = await new TestStore(options with { MoreAlarmRoots = ["/sampan"] }).StartAsync())
+        {
+            await listed.PutAsync(Instance, "{\"uris\":{\"http\":\"http://10.0.0.7:80\"}}");
+            await listed.Lines.WhenAsync("the alarms under /shop/eu are not sent");
+        }
+
+        await using (var store = await new TestStore(options).StartAsync())
+        {
+            await store.PutAsync("/shop/eu/alarms/backup/nas1", "No backup");
+            await store.Lines.WhenAsync("Alarm backup: No backup");
+            var problems = await store.Server.Cluster.ReadProblemsAsync(default);
+            Assert.DoesNotContain(problems, one => one.Code is "root_unwatched");
+            await store.CallAsync<DeleteRangeRequest, DeleteRangeResponse>(
+                new DeleteRangeRequest { Key = ByteString.CopyFromUtf8(Instance) });
+            Assert.NotNull(await store.GetAsync("/sampan/roots/shop/eu"));
+
+            // Another member has recorded this root.
+            await store.PutAsync("/sampan/roots/bank", "{}");
+            await store.PutAsync("/bank/alarms/vault/door", "Open");
+            await store.Lines.WhenAsync("Alarm vault: Open");
+        }
+
+        await using var restarted = await new TestStore(options).StartAsync();
+        await restarted.PutAsync("/bank/alarms/disk/nas1", "Disk full");
+        await restarted.Lines.WhenAsync("Alarm disk: Disk full");
+    }
+
+    [Fact]
+    [Trait("Level", "Slow")]
     public async Task A_root_whose_alarms_are_not_sent_is_a_problem()
     {
         await using var store = await new TestStore(TestStore.OptionsOf(1, _folder)[0]).StartAsync();

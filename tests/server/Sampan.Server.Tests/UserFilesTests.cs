@@ -100,14 +100,14 @@ public sealed class UserFilesTests : IDisposable
         var (root, orders) = (await LogInAsync(store, "root", "first"), await LogInAsync(store, "orders", "second"));
         using var watch = await WatchAsync(store, orders);
         await store.CallAsync<AuthRoleAddRequest, AuthRoleAddResponse>(new() { Name = "other" }, root);
-        await PutAsync(store, "/sampan/locks/a", root);
+        await PutAsync(store, "/sampan/locks/orders/a", root);
         Assert.True(await watch.ResponseStream.MoveNext());
 
         // Wrong files keep the member from granting the role again.
         Write("orders", string.Empty);
         await store.Lines.WhenAsync("the users stay as they are");
         await store.CallAsync<AuthRoleDeleteRequest, AuthRoleDeleteResponse>(new() { Role = "orders" }, root);
-        await PutAsync(store, "/sampan/locks/a", root);
+        await PutAsync(store, "/sampan/locks/orders/a", root);
 
         var end = await Assert.ThrowsAsync<RpcException>(() => watch.ResponseStream.MoveNext());
         Assert.Equal(StatusCode.Unavailable, end.StatusCode);
@@ -125,7 +125,7 @@ public sealed class UserFilesTests : IDisposable
         await store.CallAsync<AuthUserGrantRoleRequest, AuthUserGrantRoleResponse>(
             new() { User = "root", Role = "root" });
         await store.CallAsync<AuthEnableRequest, AuthEnableResponse>(new());
-        await PutAsync(store, "/sampan/locks/a", await LogInAsync(store, "root", "a"));
+        await PutAsync(store, "/sampan/locks/orders/a", await LogInAsync(store, "root", "a"));
 
         await Assert.ThrowsAsync<RpcException>(() => watch.ResponseStream.MoveNext());
     }
@@ -159,7 +159,7 @@ public sealed class UserFilesTests : IDisposable
             Marshallers.Create(response => response.ToByteArray(), bytes => WatchResponse.Parser.ParseFrom(bytes)));
         var watch = store.Channel.CreateCallInvoker().AsyncDuplexStreamingCall(method, null, new(user));
         await watch.RequestStream.WriteAsync(
-            new() { CreateRequest = new() { Key = ByteString.CopyFromUtf8("/sampan/locks/a") } });
+            new() { CreateRequest = new() { Key = ByteString.CopyFromUtf8("/sampan/locks/orders/a") } });
         Assert.True(await watch.ResponseStream.MoveNext());
         return watch;
     }

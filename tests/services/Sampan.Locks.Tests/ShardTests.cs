@@ -70,7 +70,7 @@ public sealed class ShardTests(SharedClusters clusters) : IClassFixture<SharedCl
     [Theory]
     [OnServer(ServerKind.Sampan)]
     [OnServer(ServerKind.Etcd)]
-    public async Task A_shard_moves_after_the_hand_over_time_although_its_object_does_not_stop(ServerKind kind)
+    public async Task A_shard_whose_object_does_not_stop_keeps_its_lock_and_raises_an_alarm(ServerKind kind)
     {
         var cluster = await clusters.GetAsync(kind);
 
@@ -81,10 +81,23 @@ public sealed class ShardTests(SharedClusters clusters) : IClassFixture<SharedCl
         var before = await first.LeadsShardsAsync(2);
         await using var second = await LeaderProgram.StartAsync(cluster.Addresses[0], "stuck", shards: 2);
         await first.Time.ElapseAsync(limit);
+        await using var observer = new LockProgram($"{cluster.Addresses[0]}");
+        var alarm = await Poll.UntilAsync(ReadAlarmAsync, items => items.All.Count > 0 || second.HasStartedAgain);
+        Assert.False(second.HasStartedAgain);
+        var item = Assert.Single(alarm.All.Values);
+        Assert.StartsWith("Service has not stopped within 00:01:00 on ", item.Text, StringComparison.Ordinal);
+        Assert.NotEqual(0, item.Lease);
+        var held = await observer.Connection.ReadAsync(EtcdRange.Prefix("/sampan/locks/stuck:"), default);
+        Assert.All(before.Values, token => Assert.Contains(held.All.Values, key => key.CreateRevision == token));
+
+        first.Work.SetResult();
+
         var moved = Assert.Single(await second.LeadsShardsAsync(1));
         Assert.True(moved.Value > before[moved.Key]);
-        await first.Lines.WhenAsync($"Service has not stopped within 00:01:00; the lock stuck:{moved.Key} is released");
-        first.Work.SetResult();
+        Assert.Empty((await ReadAlarmAsync()).All);
+
+        Task<EtcdKeys> ReadAlarmAsync() =>
+            observer.Connection.ReadAsync(EtcdRange.Prefix("/sampan/alarms/leaders.stuck/"), default);
     }
 
     [Theory]

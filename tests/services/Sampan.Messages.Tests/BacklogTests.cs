@@ -100,6 +100,31 @@ public sealed class BacklogTests
         Assert.Equal(["first", "second"], pass.Sent);
     }
 
+    [Fact]
+    public async Task An_environment_sends_its_own_rows_and_those_of_0_4_in_order()
+    {
+        await using var database = new SqliteConnection("Data Source=:memory:");
+        await database.OpenAsync();
+        var table = new OutboxTable(database, transaction: null, default);
+        string?[] roots = [.. Enumerable.Repeat("/test", 300), "/live", null, "/test", "/live"];
+        var rows = roots.Select((_, number) => Create("orders", "ann", $"{number}")).ToList();
+        rows.Zip(roots).ToList().ForEach(row => row.First.Root = row.Second);
+        await table.InsertAsync(rows, schema: null);
+        var backlog = new Backlog((_, _) => Task.CompletedTask, _time, default) { Root = "/live" };
+
+        List<string> sent = [];
+        for (var round = 0; round < 3; round++)
+        {
+            var pass = new RelayPass(backlog, _time, default);
+            await pass.RunAsync(database);
+            sent.AddRange(pass.Sent);
+        }
+
+        Assert.Equal(["300", "301", "303"], sent);
+        Assert.Equal(301, await table.Sql.ReadNumberAsync("select count(*) from sampan_outbox"));
+        Assert.Equal("/test", backlog.OtherRootOf(1));
+    }
+
     [Theory]
     [InlineData(0, true)]
     [InlineData(1, true)]

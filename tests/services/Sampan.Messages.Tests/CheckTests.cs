@@ -33,7 +33,7 @@ public sealed class CheckTests(SharedQueue queue) : IClassFixture<SharedQueue>
     {
         await using var app = await StartAsync(queue, services => services.AddMessageHandler<Order, Handler>(_name));
 
-        await app.Sender.SendAsync(_name, new Refund("ann", 1), "ann", default);
+        await app.Sender.SendAsync(_name, new Refund("ann", 1), key: null, default);
         await app.Sender.SendAsync(_name, new { Customer = "ann", Number = 2 }, "ann", default);
 
         Assert.Equal(2, (await app.HandledAsync(1))[0].Value.Number);

@@ -6,7 +6,7 @@ using Sampan.Messaging;
 
 namespace Sampan.Messages.Tests;
 
-/// <summary>A stored message reaches a handler with the right values, or is rejected with a readable reason.</summary>
+/// <summary>A stored message reaches a handler with the right values, or fails with a readable reason.</summary>
 [Trait("Level", "Slow")]
 public sealed class HandlerCallTests(SharedQueue queue) : IClassFixture<SharedQueue>
 {
@@ -23,7 +23,7 @@ public sealed class HandlerCallTests(SharedQueue queue) : IClassFixture<SharedQu
         Assert.True(
             named is null
                 ? failure is null
-                : failure is RejectedMessageException && failure.Message.Contains(named, StringComparison.Ordinal),
+                : failure is UnreadableMessageException && failure.Message.Contains(named, StringComparison.Ordinal),
             $"{failure}");
     }
 
@@ -32,7 +32,7 @@ public sealed class HandlerCallTests(SharedQueue queue) : IClassFixture<SharedQu
     {
         var failure = await CallAsync($$"""{"\u001b[2J{{new string('a', 900_000)}}": wrong}""");
 
-        var logged = Assert.IsType<RejectedMessageException>(failure).ToString();
+        var logged = Assert.IsType<UnreadableMessageException>(failure).ToString();
         Assert.InRange(logged.Length, 1, 10_000);
         Assert.DoesNotContain('\u001b', logged);
     }

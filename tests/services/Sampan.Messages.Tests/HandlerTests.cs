@@ -39,10 +39,10 @@ public sealed class HandlerTests(SharedQueue queue) : IClassFixture<SharedQueue>
     }
 
     [Fact]
-    public async Task A_failed_message_is_retried_with_its_id_and_headers_and_then_becomes_a_dead_letter()
+    public async Task An_unordered_message_is_retried_with_its_id_and_headers_and_then_becomes_a_dead_letter()
     {
         var attempts = new List<ReceivedMessage<Order>>();
-        await using var app = await StartAsync(queue, one => Add(one).RetryAfter(_soon, _soon), (message, _) =>
+        await using var app = await StartAsync(queue, one => Unordered(one).RetryAfter(_soon, _soon), (message, _) =>
         {
             attempts.Add(message);
             throw new InvalidOperationException("no \u001b[1mboxes");
@@ -62,10 +62,12 @@ public sealed class HandlerTests(SharedQueue queue) : IClassFixture<SharedQueue>
     [InlineData("""{"customer": null, "number": 1}""")]
     [InlineData("two apples")]
     [InlineData(null)]
-    public async Task A_message_of_another_shape_is_a_dead_letter_and_harms_no_other(string? value)
+    public async Task A_message_of_another_shape_holds_its_key_and_without_one_is_a_dead_letter(string? value)
     {
         await using var app = await StartAsync(queue, services => Add(services));
-        await ProduceAsync(value);
+        await ProduceAsync(value, key: "bob");
+        await app.Log.WhenAsync("failed; retry in 00:00:01");
+        await ProduceAsync(value, key: null);
         await ProduceAsync("\uFEFF{\"Customer\": \"ann\", \"Number\": 2, \"New\": true}");
         Assert.Equal(new Order("ann", 2), (await app.HandledAsync(1))[0].Value);
         var dead = (await queue.ReadAsync($"{_topic}.shop.dead", 1))[0];
@@ -76,7 +78,7 @@ public sealed class HandlerTests(SharedQueue queue) : IClassFixture<SharedQueue>
     [Fact]
     public async Task Wrong_records_in_the_topic_of_retries_become_dead_letters()
     {
-        await using var app = await StartAsync(queue, services => Add(services));
+        await using var app = await StartAsync(queue, services => Unordered(services));
         using var producer = new ProducerBuilder<byte[], byte[]>(
             new ProducerConfig { BootstrapServers = queue.Server.KafkaAddress }).Build();
         string[] names = ["sampan-id", "sampan-attempt", "sampan-error", "traceparent"];
@@ -112,29 +114,6 @@ public sealed class HandlerTests(SharedQueue queue) : IClassFixture<SharedQueue>
         await producer.SendAsync(_topic, new() { Value = [.. "apples"u8] }, CancellationToken.None);
 
         Assert.Equal("apples", (await queue.ReadAsync(_topic, 1))[0].Value);
-    }
-
-    [Fact]
-    public async Task In_order_a_failing_message_holds_back_only_its_key()
-    {
-        var repaired = new TaskCompletionSource();
-        await using var app = await StartAsync(
-            queue,
-            services => Add(services).InOrder().RetryAfter(TimeSpan.FromMilliseconds(50)),
-            (message, _) => message.Value is ("ann", 0) && !repaired.Task.IsCompleted
-                ? throw new IOException("no boxes")
-                : Task.CompletedTask);
-
-        // More messages than a partition holds, so that it is paused and resumed.
-        const int Count = 2 * Messaging.PartitionWork.BytesMax / 30_000;
-        var large = new MessageOptions { Headers = new Dictionary<string, string> { ["a"] = new('a', 30_000) } };
-        await app.SendAsync(_topic, "bob", 0);
-        await Task.WhenAll(Enumerable.Range(0, Count)
-            .Select(number => app.Sender.SendAsync(_topic, new Order("ann", number), "ann", large, default)));
-        Assert.Equal("bob", (await app.HandledAsync(1))[0].Key);
-        await app.Log.WhenAsync("attempt 7 at message");
-        repaired.SetResult();
-        Assert.Equal(Enumerable.Range(0, Count), (await app.HandledAsync(Count)).Select(one => one.Value.Number));
     }
 
     [Fact]
@@ -221,7 +200,7 @@ public sealed class HandlerTests(SharedQueue queue) : IClassFixture<SharedQueue>
     [Fact]
     public async Task A_failed_message_that_is_too_large_to_copy_waits_and_harms_no_other_key()
     {
-        await using var app = await StartAsync(queue, one => Add(one).RetryAfter(_soon), (message, _) =>
+        await using var app = await StartAsync(queue, one => Unordered(one).RetryAfter(_soon), (message, _) =>
             message.Value.Number == 1 ? throw new IOException("no boxes") : Task.CompletedTask);
         await ProduceAsync($$"""{"customer": "{{new string('a', 2_000_000)}}", "number": 1}""");
         await ProduceAsync("""{"customer": "ann", "number": 2}""", key: "bob");
@@ -241,7 +220,8 @@ public sealed class HandlerTests(SharedQueue queue) : IClassFixture<SharedQueue>
             [new() { Name = _topic, NumPartitions = 1, Configs = new() { ["max.message.bytes"] = "2100000" } }]);
         await using var app = await StartAsync(
             queue,
-            one => Add(one.ConfigureMessageSender(config => config.MessageMaxBytes = 2_100_000)).RetryAfter(_soon),
+            one => Unordered(one.ConfigureMessageSender(config => config.MessageMaxBytes = 2_100_000))
+                .RetryAfter(_soon),
             (_, _) => throw new IOException("no boxes"));
         var order = new Order(new string('a', 2_000_000), 1);
 
@@ -292,11 +272,13 @@ public sealed class HandlerTests(SharedQueue queue) : IClassFixture<SharedQueue>
     private MessageHandlerBuilder Add(IServiceCollection services) =>
         services.AddMessageHandler<Order, Handler>(_topic);
 
+    private MessageHandlerBuilder Unordered(IServiceCollection services) => Add(services).Unordered();
+
     private Task ProduceAsync(string? value, params Header[] headers) => ProduceAsync(value, "ann", headers);
 
-    private async Task ProduceAsync(string? value, string key, params Header[] headers)
+    private async Task ProduceAsync(string? value, string? key, params Header[] headers)
     {
-        using var producer = new ProducerBuilder<string, string?>(new ProducerConfig
+        using var producer = new ProducerBuilder<string?, string?>(new ProducerConfig
         {
             BootstrapServers = queue.Server.KafkaAddress,
             CompressionType = CompressionType.Lz4,

@@ -25,9 +25,13 @@ public sealed class MessageTypeTests(SharedQueue queue) : IClassFixture<SharedQu
     {
         await using var app = await StartAsync(queue, services =>
         {
-            Add<Paid>(services);
+            var first = Add<Paid>(services);
             var last = Add<Failed>(services).RetryAfter(TimeSpan.FromMilliseconds(200));
-            _ = isInOrder ? last.InOrder() : last;
+            if (!isInOrder)
+            {
+                first.Unordered();
+                last.Unordered();
+            }
         });
 
         await SendAsync(app, new Paid(-1), new Failed(2), new Paid(3));
@@ -56,9 +60,10 @@ public sealed class MessageTypeTests(SharedQueue queue) : IClassFixture<SharedQu
     }
 
     [Fact]
-    public async Task Among_several_handlers_a_message_without_its_own_is_a_dead_letter()
+    public async Task Among_unordered_handlers_a_message_without_its_own_is_a_dead_letter()
     {
-        await using var app = await StartAsync(queue, services => _ = (Add<Paid>(services), Add<Failed>(services)));
+        await using var app = await StartAsync(
+            queue, services => _ = (Add<Paid>(services).Unordered(), Add<Failed>(services).Unordered()));
 
         await SendAsync(app, new Shipped(1), new { Order = 2 });
 
@@ -83,7 +88,8 @@ public sealed class MessageTypeTests(SharedQueue queue) : IClassFixture<SharedQu
     {
         await Assert.ThrowsAsync<InvalidOperationException>(
             () => StartAsync(queue, services => _ = (Add<Paid>(services), Add<Dictionary<string, int>>(services))));
-        await using var app = await StartAsync(queue, services => _ = (Add<Paid>(services), Add<Converted>(services)));
+        await using var app = await StartAsync(
+            queue, services => _ = (Add<Paid>(services).Unordered(), Add<Converted>(services).Unordered()));
 
         await SendAsync(app, new Failed(1), new Converted(2));
 

@@ -42,7 +42,7 @@ public sealed class NeighborTests(SharedQueue queue) : IClassFixture<SharedQueue
     {
         await using var app = await StartAsync(
             queue,
-            one => Add(one).Group(_topic).InOrder().RetryAfter(TimeSpan.FromHours(1)),
+            one => Add(one).Group(_topic).RetryAfter(TimeSpan.FromHours(1)),
             (message, _) => message.Value.Number == 1 ? throw new IOException() : Task.CompletedTask);
         await app.Sender.SendAsync(_topic, new Order("ann", 1), "ann", new MessageOptions { Id = "a/1" }, default);
         await app.SendAsync(_topic, "ann", 2);
@@ -211,7 +211,7 @@ public sealed class NeighborTests(SharedQueue queue) : IClassFixture<SharedQueue
         var time = new ManualTime();
         await using var app = await StartAsync(
             queue,
-            services => Add(services.AddSingleton(new Stalls(time))).InOrder().RetryAfter(_soon),
+            services => Add(services.AddSingleton(new Stalls(time))).RetryAfter(_soon),
             (_, _) => _released.Task.IsCompleted ? Task.CompletedTask : throw new IOException("no boxes"));
         var health = app.Services.GetRequiredService<HealthCheckService>();
         var alarms = new ClusterAlarms(app.Services.GetRequiredService<EtcdConnection>());

@@ -136,6 +136,23 @@ public sealed class OutboxLockTests(Databases databases, SharedQueue queue) : IC
         await frozen.DisposeAsync();
     }
 
+    [Theory]
+    [OnDatabases(Only = "PostgresContext")]
+    public async Task A_relay_excludes_those_of_its_root_and_of_0_4_but_no_other_environment(Access access)
+    {
+        var bank = await databases.CreateAsync(access);
+        await using var holder = bank.Connect();
+        await using var other = bank.Connect();
+        await Task.WhenAll(holder.OpenAsync(), other.OpenAsync());
+        await using var transaction = await holder.BeginTransactionAsync();
+        Assert.True(await new RelayLock(SqlDialect.Postgres, "/live").TryAcquireAsync(Sql.In(transaction, default)));
+
+        var sql = new Sql(other, transaction: null, default);
+        Assert.False(await new RelayLock(SqlDialect.Postgres, "/live").TryAcquireAsync(sql));
+        Assert.True(await new RelayLock(SqlDialect.Postgres, "/test").TryAcquireAsync(sql));
+        Assert.Equal(0, await sql.ReadNumberAsync($"select pg_try_advisory_xact_lock({PostgresLocks.Space}, -1)::int"));
+    }
+
     private static Task SendKeysAsync(BankContext context, string topic, int first, int count) =>
         context.SendAsync(topic, [.. Enumerable.Range(first, count).Select(number => ($"{number}", "paid"))]);
 }

@@ -124,7 +124,7 @@ public sealed class OutboxTests(Databases databases, SharedQueue queue) : IClass
         MessageApp? app = null;
         await using var running = app = await StartAsync(
             queue,
-            services => AddDatabase(services, bank).AddMessageHandler<Order, Handler>($"{_topic}-in").InOrder()
+            services => AddDatabase(services, bank).AddMessageHandler<Order, Handler>($"{_topic}-in")
                 .RetryAfter(TimeSpan.FromMilliseconds(1)),
             HandleAsync);
         foreach (var number in (int[])[1, 0, 2])

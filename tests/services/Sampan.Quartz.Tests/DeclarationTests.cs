@@ -33,8 +33,9 @@ public sealed class DeclarationTests(SharedStores stores)
 
         await old.Scheduler.Shutdown(waitForJobsToComplete: true);
         await old.Services.GetRequiredService<EtcdSharedSession>().DisposeAsync();
-        await next.Lines.WhenAsync("No running instance declares the trigger DEFAULT.daily, but");
-        Assert.Equal(HealthStatus.Degraded, await HealthOfAsync(next));
+        await next.Lines.WhenAsync("the trigger DEFAULT.daily is paused: no running instance declares it");
+        Assert.Equal("paused", Assert.Single(await UndeclaredAsync()).State);
+        Assert.Equal(HealthStatus.Healthy, await HealthOfAsync(next));
         Assert.True(await editor.DeleteAsync(Assert.Single(await UndeclaredAsync()), default));
         Assert.Empty(await UndeclaredAsync());
 
@@ -56,16 +57,51 @@ public sealed class DeclarationTests(SharedStores stores)
     }
 
     [Theory]
-    [InlineData(QuartzSchedulerOptions.DefaultInstanceName, HealthStatus.Degraded)]
-    [InlineData("shared on purpose", HealthStatus.Healthy)]
-    public async Task Applications_that_share_the_default_scheduler_are_reported(string name, HealthStatus expected)
+    [InlineData("declared again")]
+    [InlineData("scheduled by code")]
+    [InlineData("resumed")]
+    public async Task A_trigger_that_no_instance_declares_does_not_fire_until_it_is(string how)
     {
         var cluster = await stores.GetAsync(ServerKind.Sampan);
-        await cluster.PutAsync(
-            $"/sampan/jobs/{name}/nodes/7f",
-            """{"instance":"host1","standby":true,"format":2,"application":"billing","declared":[17]}""");
-        await using var program = await JobProgram.CreateAsync(StoreKind.Sampan, stores, test: name);
-        Assert.Equal(expected, await HealthOfAsync(program));
+        var (name, due) = ($"undeclared {how}", TimeProvider.System.GetUtcNow());
+        var path = $"/sampan/jobs/{name}/triggers/DEFAULT/daily";
+        await (await CreateAsync("daily", due.AddSeconds(-5))).DisposeAsync();
+        using var observer = cluster.Connect();
+        var stored = (await observer.ReadAsync(EtcdRange.Key(path), default)).Find(path)!.Text;
+        await cluster.PutAsync(path, $$"""{{stored[..^1]}},"declared":true}""");
+
+        // The only thread starts the earlier trigger first, if that one fires at all.
+        await using var next = await CreateAsync("nightly", due);
+        await next.Scheduler.Start();
+        await next.Probe.NextAsync("nightly");
+
+        var editor = new JobEditor(observer, TimeProvider.System);
+        var held = Assert.Single(await editor.ReadAsync(default), job => job.IsUndeclared && job.Scheduler == name);
+        await using var back = how is "declared again" ? await CreateAsync("daily", due.AddSeconds(-5)) : null;
+        if (back is not null)
+        {
+            await back.Scheduler.Start();
+        }
+        else if (how is "resumed")
+        {
+            Assert.True(await editor.ResumeAsync(held, default));
+        }
+        else
+        {
+            await next.Scheduler.RescheduleJob(
+                new TriggerKey("daily"), TriggerBuilder.Create().WithIdentity("daily").ForJob("report").Build());
+        }
+
+        var probe = back?.Probe ?? next.Probe;
+        await Task.WhenAny(next.Probe.WaitAsync(), probe.WaitAsync());
+        Assert.Equal("daily", Assert.Single(next.Probe.Take().Concat(probe.Take())).Trigger.Key.Name);
+
+        Task<JobProgram> CreateAsync(string trigger, DateTimeOffset start) => JobProgram.CreateAsync(
+            cluster.Addresses[0].ToString(),
+            name,
+            quartz => quartz.UseDefaultThreadPool(1).AddJob<ProbeJob>(job => job.WithIdentity("report"))
+                .AddTrigger(one => one.WithIdentity(trigger).ForJob("report").StartAt(start).WithSimpleSchedule(
+                    once => once.WithMisfireInstruction(SimpleTriggerMisfireInstruction.IgnoreMisfires))));
     }
 
     [Fact]

@@ -70,13 +70,14 @@ internal sealed class JobProgram : IAsyncDisposable
     /// <summary>Creates an instance with the tested store, whose data is in the cluster at an address.</summary>
     public static Task<JobProgram> CreateAsync(
         string address,
-        string name,
+        string? name,
         Action<IQuartzBuilder>? configure = null,
         Action<SampanJobStoreOptions>? options = null,
         TimeSpan? requestTimeout = null,
-        string? scheduler = null)
+        string? scheduler = null,
+        string root = "/sampan")
     {
-        var settings = new EtcdClientOptions { Endpoints = { address }, SessionTtl = SessionTtl };
+        var settings = new EtcdClientOptions { Endpoints = { address }, SessionTtl = SessionTtl, Root = root };
         settings.RequestTimeout = requestTimeout ?? settings.RequestTimeout;
         return CreateAsync(name, quartz =>
         {
@@ -95,7 +96,7 @@ internal sealed class JobProgram : IAsyncDisposable
     public Task StopAsync() => _host.StopAsync();
 
     private static async Task<JobProgram> CreateAsync(
-        string name, Action<IQuartzBuilder> configure, string? scheduler = null)
+        string? name, Action<IQuartzBuilder> configure, string? scheduler = null)
     {
         var lines = new LogLines();
         var builder = Host.CreateEmptyApplicationBuilder(new HostApplicationBuilderSettings());
@@ -105,7 +106,7 @@ internal sealed class JobProgram : IAsyncDisposable
         {
             builder.Services.AddQuartz(quartz =>
             {
-                quartz.ConfigureScheduler(options => options.InstanceName = name);
+                quartz.ConfigureScheduler(options => options.InstanceName = name ?? options.InstanceName);
                 configure(quartz);
             });
         }

@@ -75,40 +75,93 @@ public sealed class CountedQuotaTests(SharedClusters clusters) : IClassFixture<S
         Assert.True(await TakeAsync(ahead, "clock", "bob"));
     }
 
-    [Theory]
-    [OnServer(ServerKind.Sampan)]
-    [OnServer(ServerKind.Etcd)]
-    public async Task A_flood_of_names_is_bounded_and_idle_ones_are_deleted(ServerKind kind)
+    [Fact]
+    public async Task Any_number_of_users_get_exactly_their_limit_without_further_etcd_keys()
     {
-        var (cluster, time) = (await AddressAsync(kind), new EarlyTime());
-        string[] rules = ["flood:Permits=2", "flood:Window=4m", "flood:Partitions=70"];
+        var (cluster, time) = (await AddressAsync(), new AdvancedTime());
+        string[] rules = ["many:Permits=2", "many:Window=1h", "many:Partitions=70"];
         await using var first = await LimitedProgram.StartAsync(cluster, rules, time);
-        await using var second = await LimitedProgram.StartAsync(cluster, rules);
-        Assert.True(await TakeAsync(first, "flood", "ann"));
+        await using var second = await LimitedProgram.StartAsync(cluster, rules, time);
 
-        var given = await Task.WhenAll(Enumerable.Range(0, 300).Select(
-            address => TakeAsync(address % 2 == 0 ? first : second, "flood", $"{address}")));
+        // The overflow begins in the middle of these requests.
+        Assert.All(await TakeThreeAsync(0, 100), given => Assert.Equal(2, given));
+        await Poll.UntilAsync(async () => await CountAsync(first, "many/partitions/overflow") == 1);
+        var keys = await CountAsync(first, "many/");
+        Assert.All(await TakeThreeAsync(100, 100), given => Assert.Equal(2, given));
+        Assert.Equal(keys, await CountAsync(first, "many/"));
+        Assert.False(await TakeAsync(first, "many", "150", permits: 0));
+        Assert.True(await TakeAsync(first, "many", "unknown", permits: 0));
+        Assert.Equal(HealthStatus.Healthy, await first.CheckHealthAsync());
 
-        Assert.Equal(69, given.Count(isGiven => isGiven));
-        Assert.Equal(2 * 70, await CountAsync());
-        Assert.False(await TakeAsync(first, "flood", "bob"));
-        Assert.True(await TakeAsync(first, "flood", "ann"));
-        Assert.Equal(HealthStatus.Degraded, await first.CheckHealthAsync());
+        // These permits end later than the first marker.
+        time.Advance(TimeSpan.FromMinutes(50));
+        Assert.True(await TakeAsync(first, "many", "late", permits: 2));
+        time.Advance(TimeSpan.FromMinutes(50));
+        await using var restarted = await LimitedProgram.StartAsync(cluster, rules);
+        Assert.False(await TakeAsync(restarted, "many", "late"));
+        Assert.False(await TakeAsync(second, "many", "late"));
+        Assert.All(await TakeThreeAsync(95, 10), given => Assert.Equal(2, given));
 
-        // No partition has this place.
-        await first.Connection.WriteAsync(
-            new EtcdTransaction().Put("/sampan/quotas/flood/places/999", "", revision: 0), default);
-        for (var round = 0; round < 52; round++)
+        async Task<IEnumerable<int>> TakeThreeAsync(int firstUser, int users)
+        {
+            var given = new List<int>();
+            foreach (var user in Enumerable.Range(firstUser, users))
+            {
+                var answers = await Task.WhenAll(
+                    new[] { first, second, first }.Select(program => TakeAsync(program, "many", $"{user}")));
+                given.Add(answers.Count(isGiven => isGiven));
+            }
+
+            return given;
+        }
+    }
+
+    [Fact]
+    public async Task The_previous_version_sees_no_free_place_during_an_overflow_and_idle_keys_are_deleted()
+    {
+        var time = new EarlyTime();
+        var cluster = await clusters.GetAsync(ServerKind.Sampan);
+        await cluster.PutAsync("/sampan/quotas/idle/rules/other", """{"text":"a","settings":{"Partitions":"3"}}""");
+        await cluster.PutAsync("/sampan/quotas/idle/places/2", "");
+        await using var program = await LimitedProgram.StartAsync(
+            $"{cluster.Addresses[0]}", ["idle:Permits=100", "idle:Window=4m", "idle:Partitions=1"], time);
+        foreach (var user in new[] { "ann", "bob", "cy" })
+        {
+            Assert.True(await TakeAsync(program, "idle", user));
+        }
+
+        await Poll.UntilAsync(async () => await CountAsync(program, "idle/partitions/overflow") == 1);
+        await time.ElapseAsync(TimeSpan.FromSeconds(5));
+        await Poll.UntilAsync(async () => await CountAsync(program, "idle/places/2") == 0);
+        Assert.Equal(3, await CountAsync(program, "idle/places/"));
+
+        // The reservations last for the window and two reserves of five minutes.
+        for (var round = 0; round < 180; round++)
         {
             await time.ElapseAsync(TimeSpan.FromSeconds(5));
         }
 
-        await Poll.UntilAsync(async () => await CountAsync() == 0);
-        await Poll.UntilAsync(async () => await first.CheckHealthAsync() == HealthStatus.Healthy);
-        Assert.True(await TakeAsync(first, "flood", "bob"));
+        await Poll.UntilAsync(async () => await CountAsync(program, "idle/p") == 0);
+    }
 
-        async Task<int> CountAsync() =>
-            (await second.Connection.ReadAsync(EtcdRange.Prefix("/sampan/quotas/flood/p"), default)).All.Count;
+    [Theory]
+    [OnServer(ServerKind.Etcd)]
+    public async Task Without_a_key_value_store_a_flood_neither_fills_the_keys_nor_rejects_a_new_user(ServerKind kind)
+    {
+        await using var program = await LimitedProgram.StartAsync(
+            await AddressAsync(kind), ["flood:Permits=1", "flood:Window=1h", "flood:Partitions=2"]);
+        Assert.True(await TakeAsync(program, "flood", "ann"));
+        Assert.True(await TakeAsync(program, "flood", "bob"));
+        await program.Lines.WhenAsync("cannot use the key-value store");
+
+        for (var user = 0; user < 40; user++)
+        {
+            Assert.True(await TakeAsync(program, "flood", $"{user}"));
+            Assert.False(await TakeAsync(program, "flood", $"{user}"));
+        }
+
+        Assert.Equal(20, await CountAsync(program, "flood/p"));
+        Assert.Equal(HealthStatus.Degraded, await program.CheckHealthAsync());
     }
 
     [Fact]
@@ -193,6 +246,9 @@ public sealed class CountedQuotaTests(SharedClusters clusters) : IClassFixture<S
         await Assert.ThrowsAsync<OptionsValidationException>(
             () => LimitedProgram.StartAsync(cluster, ["never:Permits=many"]));
     }
+
+    private static async Task<int> CountAsync(LimitedProgram program, string prefix) =>
+        (await program.Connection.ReadAsync(EtcdRange.Prefix($"/sampan/quotas/{prefix}"), default)).All.Count;
 
     // A slow machine can exceed the time of a request. Only such a rejection has this time to wait.
     private static async Task<bool> TakeAsync(LimitedProgram program, string quota, string partition, int permits = 1)

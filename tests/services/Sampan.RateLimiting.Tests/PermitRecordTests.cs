@@ -63,6 +63,33 @@ public sealed class PermitRecordTests
     }
 
     [Theory]
+    [InlineData(false, false, false, nameof(PermitHome.EtcdKeys))]
+    [InlineData(false, false, true, nameof(PermitHome.Instance))]
+    [InlineData(false, true, false, nameof(PermitHome.KeyValues))]
+    [InlineData(false, true, true, nameof(PermitHome.KeyValues))]
+    [InlineData(true, false, false, nameof(PermitHome.EtcdKeys))]
+    [InlineData(true, false, true, nameof(PermitHome.EtcdKeys))]
+    [InlineData(true, true, false, nameof(PermitHome.EtcdKeys))]
+    [InlineData(true, true, true, nameof(PermitHome.EtcdKeys))]
+    public void A_partition_has_one_home(bool hasEtcdKey, bool hasMarker, bool isFull, string home) =>
+        Assert.Equal(home, $"{new PartitionFacts(hasEtcdKey, hasMarker, isFull).Home}");
+
+    [Fact]
+    public void A_flood_displaces_only_the_records_that_are_not_used()
+    {
+        var recent = new RecentRecords();
+        var entry = new RecentRecords.Entry(Revision: 7, PermitRecord.Empty, ConfirmedAt: 1);
+        recent.Set("busy", entry);
+        for (var user = 0; user < 3 * RecentRecords.KeptMin; user++)
+        {
+            recent.Set($"{user}", entry);
+            Assert.Equal(7, recent.Find("busy").Revision);
+        }
+
+        Assert.Equal(0, recent.Find("0").Revision);
+    }
+
+    [Theory]
     [InlineData("10.0.0.7", "10.0.0.7")]
     [InlineData("::ffff:10.0.0.7", "10.0.0.7")]
     [InlineData("2001:db8:1:2:3:4:5:6", "2001:db8:1:2::/64")]

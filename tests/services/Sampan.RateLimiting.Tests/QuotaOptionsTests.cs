@@ -12,7 +12,7 @@ public sealed class QuotaOptionsTests
     [InlineData("PerSecond=5 WhenDisconnected=reject", "5 per second, Reject when disconnected")]
     [InlineData("Permits=100 Window=00:01:00", "100 in 00:01:00")]
     [InlineData("Permits=1 Window=00:00:10 WhenDisconnected=Reject", "1 in 00:00:10")]
-    [InlineData("Permits=10000 Window=1h Partitions=5", "10000 in 01:00:00, at most 5 partitions")]
+    [InlineData("Permits=10000 Window=1h Partitions=5", "10000 in 01:00:00, 5 partitions in etcd keys")]
     public void Rules_are_read(string settings, string rule) =>
         Assert.Equal(rule, QuotaOptions.Read(Section(settings)).ToString());
 

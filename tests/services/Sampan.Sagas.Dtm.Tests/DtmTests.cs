@@ -54,7 +54,7 @@ public sealed class DtmTests(SharedClusters clusters) : IAsyncLifetime, IDisposa
         var cluster = await clusters.GetAsync(ServerKind.Sampan);
         _server = await WebProgram.StartAsync(
             builder => builder.Services.AddEtcdClient(cluster.Addresses[0].ToString()).AddDtm(Service),
-            application => application.MapDtm());
+            application => application.MapDtm().AllowAnonymous());
     }
 
     public async Task DisposeAsync()
@@ -156,7 +156,7 @@ public sealed class DtmTests(SharedClusters clusters) : IAsyncLifetime, IDisposa
     {
         await using var server = await WebProgram.StartAsync(
             builder => builder.Services.AddEtcdClient("http://127.0.0.1:1").AddDtm(Service),
-            application => application.MapDtm());
+            application => application.MapDtm().AllowAnonymous());
         var response = await _http.PostAsync(
             $"{server.Address}/api/dtmsvr/submit", new StringContent(Transaction("saga", "pay")));
         Assert.Equal(HttpStatusCode.ServiceUnavailable, response.StatusCode);

@@ -22,7 +22,7 @@ public sealed class TenantTests(SharedClusters clusters) : IClassFixture<SharedC
         await using var bank = await WebProgram.StartAsync(
             builder => builder.Services.AddTenants(_ => null).AddScoped<Context>(),
             app => app.MapPost("/", (Context context, HttpRequest request) =>
-                _calls.Enqueue($"bank {context.Tenant} {request.Headers.Baggage}")).WithSagaTenant());
+                _calls.Enqueue($"bank {context.Tenant} {request.Headers.Baggage}")).WithSagaTenant().AllowAnonymous());
         await using (var first = await StartAsync(bank.Address))
         {
             _tenant.Value = "张三; Ltd";

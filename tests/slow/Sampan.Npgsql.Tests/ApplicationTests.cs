@@ -179,7 +179,7 @@ public sealed class ApplicationTests(Site site) : IDisposable
         [
             ["topics", "create", "sampan.delayed"],
             ["grant", "wallet", "--send=payments"],
-            ["grant", "wallet", "--handle=payments", "--keys=cache/", $"--tenants={map}"],
+            ["grant", "wallet", "--handle=payments", $"--tenants={map}"],
         ];
         foreach (var command in commands)
         {

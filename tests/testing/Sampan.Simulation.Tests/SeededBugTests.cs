@@ -25,6 +25,19 @@ public sealed class SeededBugTests(ITestOutputHelper output)
     }
 
     [Fact]
+    [Trait("Level", "Nightly")]
+    [Trait("Part", "seeded-bugs")]
+    public async Task The_lives_of_handlers_find_their_seeded_bugs()
+    {
+        var bugs = string.Join(',', Files("lives").Select(NameOf).Where(name => name.StartsWith('H')));
+        var search = await Repository.RunAsync(
+            Path.Combine(RepositoryRoot.Path, "eng", "sim"), "--seeded-bugs", "--lives", "--bugs", bugs);
+        output.WriteLine(search.Output);
+        Assert.Equal(0, search.Code);
+        Assert.Contains("| H01 |", search.Output, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void The_readme_counts_the_bugs_in_the_product_and_in_imitations_separately()
     {
         var readme = File.ReadAllText(Path.Combine(RepositoryRoot.Path, "eng", "faults", "seeded-bugs", "README.md"));

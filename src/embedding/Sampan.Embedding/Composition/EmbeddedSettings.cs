@@ -70,7 +70,7 @@ internal static class EmbeddedSettings
         Listen = AddressText.EndpointOf(OwnAddressOf(options)),
         AdvertisedAddress = OwnAddressOf(options).ToString(),
         Peers = PeersOf(options),
-        Certificates = options.Certificates is not { } files
+        Certificates = options.Certificates is not { IsNone: false } files
             ? null
             : new PeerCertificates
             {

@@ -1,3 +1,4 @@
+using System.Net;
 using Sampan.Io;
 using Sampan.Model;
 using Sampan.Sessions;
@@ -75,7 +76,7 @@ internal static class OptionRules
                 "0 or more, and belong to one of Stores");
         }
 
-        if (options.Certificates is { } files)
+        if (options.Certificates is { IsNone: false } files)
         {
             CheckFile(files.Certificate, nameof(files.Certificate));
             CheckFile(files.Key, nameof(files.Key));
@@ -92,6 +93,21 @@ internal static class OptionRules
             string.Empty,
             "the addresses of all stores, including this one");
         CheckStores(after);
+    }
+
+    /// <summary>Checks that a port beyond loopback has certificates, or a decision against them.</summary>
+    public static void CheckPort(SampanOptions options)
+    {
+        if (options.Certificates is null && options.Stores.TryGetValue(options.Store, out var own))
+        {
+            Require(
+                IPAddress.IsLoopback(AddressText.EndpointOf(AddressText.Read(own)).Address),
+                nameof(options.Certificates),
+                string.Empty,
+                $"the files Certificate, Key and Authority, because any machine that reaches {own} could connect as a "
+                + "store. If only your stores can reach that port, set Sampan:Certificates to None, or use "
+                + "SampanCertificates.None");
+        }
     }
 
     /// <summary>The stores that create the groups.</summary>
@@ -111,6 +127,15 @@ internal static class OptionRules
             string.Empty,
             "the addresses of all stores outside the environment Development. Check the spelling of the section "
             + $"Sampan. To run this store alone, list it, as in Stores:{options.Store} = 127.0.0.1:7001");
+
+        // Otherwise, enough stores that are meant to join could begin a second history among themselves.
+        Require(
+            options.Founders.Count > 0 || options.Stores.Count <= 1,
+            nameof(options.Founders),
+            string.Empty,
+            "the IDs of the stores that create the groups, because this store has no data. For a new cluster, list all "
+            + $"stores, as in Founders = {string.Join(',', options.Stores.Keys.Order())}. To join a cluster, list only "
+            + "stores that it already has");
         var stores = options.Stores.Keys.Append(options.Store).Distinct().Order().ToArray();
         foreach (var founder in options.Founders.Contains(options.Store) ? options.Founders : [])
         {

@@ -36,10 +36,15 @@ internal sealed class StoreJobs(LocalStore host) : IAsyncDisposable
     public IEnumerable<string> Failing => _failures.Where(job => job.Value.AreLasting && AreRecent(job.Value))
         .Select(job => job.Key.Name).Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal);
 
-    /// <summary>Starts a job. The task completes when the job ends or the store stops. One caller at a time.</summary>
+    /// <summary>Starts a job. The task completes when the job ends or the store stops.</summary>
     public Task Start(StoreJob job)
     {
-        var key = ++_jobs;
+        uint key;
+        lock (_gate)
+        {
+            key = ++_jobs;
+        }
+
         return TrackAsync((job.Name, key), () => RepeatAsync(job, key));
     }
 

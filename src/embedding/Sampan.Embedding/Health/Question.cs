@@ -62,6 +62,9 @@ internal enum Question : byte
     /// <summary>The receiver applies the whole log of a lost region. It answers 1 when that is done.</summary>
     WholeLog = 43,
 
+    /// <summary>The receiver's last hash of a region differs from the majority's, so its keys are damaged.</summary>
+    Outvoted = 44,
+
     /// <summary>The receiver sends its metrics, health or problems, for the console of the sender.</summary>
     Page = 50,
 }

@@ -156,7 +156,20 @@ internal static class SettingsReader
             }
         }
 
-        return isSet ? files : null;
+        // The files of one environment replace the None of the common settings.
+        if (isSet)
+        {
+            return files;
+        }
+
+        if (string.IsNullOrWhiteSpace(setting.Value))
+        {
+            return null;
+        }
+
+        return TextOf(setting).Equals(nameof(SampanCertificates.None), StringComparison.OrdinalIgnoreCase)
+            ? SampanCertificates.None
+            : throw Wrong(setting, setting.Value, "None, or the settings Certificate, Key and Authority");
     }
 
     private static string NameOf(IConfigurationSection setting, string[] names) =>

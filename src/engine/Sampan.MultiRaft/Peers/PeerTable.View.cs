@@ -179,6 +179,12 @@ internal sealed partial class PeerTable
     private bool IsRecorded(StoreId store, Incarnation incarnation) =>
         _records.TryGetValue(store, out var record) && record.IsDurable && record.Incarnation == incarnation;
 
+    // Only a member knows its own incarnation or that of this store. So it can move to a new host while this store is
+    // down, and still connect as its leader.
+    private bool IsProven(Handshake other) => IsRecorded(other.Store, other.Incarnation)
+        || CommittedIncarnations(other.Store).Contains(other.Incarnation)
+        || MembershipProof.IsShown(other, _self.Incarnation);
+
     // True if all groups that name the store have committed this incarnation, or no group names it.
     private bool MayReplaceRecord(StoreId store, Incarnation incarnation) =>
         _groups.On(store).All(member => member.Incarnation == incarnation);

@@ -232,6 +232,12 @@ internal sealed partial class PeerTable
             return;
         }
 
+        if (handshake.HasForeignCertificate && !IsProven(handshake))
+        {
+            reply.Refuse(Refusals.ForeignCertificate(_self, handshake));
+            return;
+        }
+
         NoteIfImpostor(handshake);
         if (RefusalOf(handshake) is { } refusal)
         {

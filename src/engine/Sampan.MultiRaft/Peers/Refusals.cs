@@ -31,6 +31,11 @@ internal static class Refusals
     public static string NotAMember(Handshake self) =>
         $"the handshake has no store ID or no incarnation: another program connected to store {self.Store}";
 
+    /// <summary>The other store has the certificate of another host, and no proof that it is a member.</summary>
+    public static string ForeignCertificate(Handshake self, Handshake other) =>
+        $"the certificate of store {other.Store} is not valid for the host that store {self.Store} has for it: "
+        + "correct the certificate, or that address";
+
     /// <summary>The handshake contains the store's own ID.</summary>
     public static string OwnId(Handshake self, Handshake other) => other.Incarnation == self.Incarnation
         ? $"store {self.Store} is connected to itself: one of the addresses of its peers is its own"

@@ -88,13 +88,16 @@ internal sealed class DialSchedule
     }
 
     /// <summary>Whether an address is known.</summary>
-    public bool HasAddress
+    public bool HasAddress => Addresses.Count > 0;
+
+    /// <summary>The known addresses.</summary>
+    public IReadOnlyList<StoreAddress> Addresses
     {
         get
         {
             lock (_gate)
             {
-                return _addresses.Length > 0;
+                return _addresses;
             }
         }
     }

@@ -43,6 +43,9 @@ internal sealed class PeerStream : IDisposable
         _writer = new StreamWriter(socket, options, tls);
     }
 
+    /// <summary>Returns the addresses that the settings and the groups have for a store.</summary>
+    public Func<StoreId, IReadOnlyList<StoreAddress>> GetAddresses { get; init; } = static _ => [];
+
     /// <summary>The address of the other side.</summary>
     public string Address { get; }
 
@@ -161,6 +164,13 @@ internal sealed class PeerStream : IDisposable
         }
 
         other = ReadHello();
+        var fit = _tls?.CompareHosts(GetAddresses(other.Store), other.Address);
+        if (fit == HostFit.Wrong)
+        {
+            return Refuse($"the certificate of store {other.Store} is not valid for the host in its own address");
+        }
+
+        other = other with { HasForeignCertificate = fit == HostFit.Foreign };
         Handshake? shown = null;
         if ((heard(other.Store) ?? Decide(handler, other, out shown)) is { } refusal)
         {

@@ -54,6 +54,15 @@ internal sealed class CertificateSet
                 $"the certificate in {settings.Certificate} {CertificateProblems.OfHost(_own, host)}; other stores "
                 + "connect to this address");
         }
+
+        if (settings is { OwnHost: { } own, ChecksHosts: true }
+            && !CertificateProblems.IsValidFor(_clientContext.TargetCertificate, own))
+        {
+            throw new InvalidDataException(
+                $"the certificate in {settings.ClientCertificate} "
+                + $"{CertificateProblems.OfHost(_clientContext.TargetCertificate, own)}; add this host to it, or list "
+                + "the common names of the members in peer-cert-allowed-cn");
+        }
     }
 
     /// <summary>The rules for the certificates of other sides.</summary>

@@ -63,6 +63,9 @@ internal sealed class CertificateSource
         }
     }
 
+    /// <inheritdoc cref="TlsSettings.ChecksHosts"/>
+    public bool ChecksHosts => _settings.ChecksHosts;
+
     /// <summary>The time, for the validity of certificates.</summary>
     public DateTimeOffset Now => _time.GetUtcNow();
 

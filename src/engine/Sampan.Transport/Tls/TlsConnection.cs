@@ -1,5 +1,7 @@
 using System.Net.Security;
 using System.Net.Sockets;
+using System.Security.Cryptography.X509Certificates;
+using Sampan.Model;
 
 namespace Sampan.Transport.Tls;
 
@@ -72,6 +74,24 @@ internal sealed class TlsConnection : IDisposable
         {
             return Explain(exception, certificates);
         }
+    }
+
+    /// <summary>Compares the certificate of a store that has connected with the hosts of that store.</summary>
+    /// <param name="known">The addresses that the settings and the groups have for the store.</param>
+    /// <param name="named">The address in its hello.</param>
+    public HostFit CompareHosts(IReadOnlyList<StoreAddress> known, string? named)
+    {
+        if (!_certificates.ChecksHosts)
+        {
+            return HostFit.Fits;
+        }
+
+        bool? fitsKnown = known.Count > 0 ? known.Any(Fits) : null;
+        bool? fitsNamed = named is not null && StoreAddress.TryParse(named, out var address) ? Fits(address) : null;
+        return HostRules.For(fitsKnown, fitsNamed);
+
+        bool Fits(StoreAddress one) => _stream.RemoteCertificate is X509Certificate2 certificate
+            && CertificateProblems.IsValidFor(certificate, one.Host);
     }
 
     /// <summary>Removes the time limit of <see cref="TrySend"/>, before another thread sends.</summary>

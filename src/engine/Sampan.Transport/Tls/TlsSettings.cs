@@ -56,6 +56,9 @@ internal sealed record TlsSettings
     /// <summary>What messages call the other side.</summary>
     public string OtherSide { get; init; } = "the other store";
 
+    /// <summary>Whether a store that connects needs a certificate for its host. Allowed names replace this.</summary>
+    public bool ChecksHosts => Authority is not null && AllowedNames.Count == 0 && AllowedHosts.Count == 0;
+
     /// <summary>All files.</summary>
     public IEnumerable<TlsFile> Files =>
         new[] { Certificate, Key, ClientCertificate, ClientKey, Authority, RevocationList }.OfType<TlsFile>();

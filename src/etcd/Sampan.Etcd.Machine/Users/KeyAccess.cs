@@ -14,6 +14,9 @@ internal sealed class KeyAccess
     /// <summary>Access to no key.</summary>
     public static KeyAccess None { get; } = new([]);
 
+    /// <summary>The ranges.</summary>
+    public IReadOnlyList<KeyRange> Ranges => _ranges;
+
     /// <summary>Access to the keys of all these ranges.</summary>
     public static KeyAccess Of(IEnumerable<KeyRange> ranges)
     {

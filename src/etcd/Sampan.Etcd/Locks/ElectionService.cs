@@ -30,7 +30,7 @@ internal sealed class ElectionService
         .WithoutCodes("Proclaim", ProclaimRequest.Parser, ProclaimAsync)
         .WithoutCodes("Leader", LeaderRequest.Parser, LeaderAsync)
         .WithoutCodes("Resign", ResignRequest.Parser, ResignAsync)
-        .For(GrpcServiceBuilder.Anyone)
+        .For(call => new(requests.Callers.FindOpener(call)))
         .Streaming<LeaderRequest, LeaderResponse>("Observe", ObserveAsync)
         .Build();
 

@@ -39,8 +39,7 @@ internal sealed class AuthService
         .Parsed("Authenticate", AuthenticateRequest.Parser, AuthenticateAsync)
         .For(_requests.RequireCallerAsync)
         .Parsed("AuthStatus", AuthStatusRequest.Parser, StatusAsync)
-        .RawUnary("AuthEnable", (_, call) => ChangeAsync(
-            AuthChangeKind.Enable, UserDirectory.NewTokenKey(), "enabled authentication", call))
+        .RawUnary("AuthEnable", (_, call) => EnableAsync(call))
         .RawUnary("AuthDisable", (_, call) => _users.IsRequired
             ? throw EtcdErrors.UsersRequired
             : ChangeAsync(AuthChangeKind.Disable, default, "disabled authentication", call))
@@ -106,6 +105,13 @@ internal sealed class AuthService
         var (header, state) = await ReadAsync(call).ConfigureAwait(false);
         _requests.Callers.RequireRoot(call);
         return new AuthStatusResponse { Header = header, Enabled = state.IsEnabled, AuthRevision = state.Revision };
+    }
+
+    private async ValueTask<ReadOnlyMemory<byte>> EnableAsync(GrpcCall call)
+    {
+        await _requests.Options.GuardUsersAsync(call.Cancellation).ConfigureAwait(false);
+        return await ChangeAsync(AuthChangeKind.Enable, UserDirectory.NewTokenKey(), "enabled authentication", call)
+            .ConfigureAwait(false);
     }
 
     private async ValueTask<ReadOnlyMemory<byte>> AddUserAsync(ReadOnlyMemory<byte> bytes, GrpcCall call)

@@ -55,6 +55,23 @@ internal sealed class Callers
         return new Caller(call.ClientName ?? string.Empty, Caller.ByCertificate);
     }
 
+    /// <summary>
+    /// Returns the user whose token opens a stream, or null. The stream keeps this caller when the token expires,
+    /// because a client cannot send another token on it.
+    /// </summary>
+    public Caller? FindOpener(GrpcCall call)
+    {
+        try
+        {
+            return Of(call);
+        }
+        catch (GrpcException)
+        {
+            // Each request of the stream reports the refusal.
+            return null;
+        }
+    }
+
     /// <summary>Returns the name of the caller for the log.</summary>
     public string Describe(GrpcCall call) => AuditLog.Describe(Of(call)?.Name, call.Peer);
 
@@ -85,9 +102,15 @@ internal sealed class Callers
     /// Returns the user that sends a call; null while requests need no user. Throws <see cref="EtcdErrors"/> if the
     /// call has none.
     /// </summary>
-    public AuthUser? FindUser(GrpcCall call)
+    public AuthUser? FindUser(GrpcCall call) => UserOf(Of(call));
+
+    /// <summary>The same for a stream, with the result of <see cref="FindOpener"/>.</summary>
+    public AuthUser? FindUser(GrpcCall call, Caller? opener) =>
+        opener is not null && _users.Current.IsEnabled ? UserOf(opener) : FindUser(call);
+
+    private AuthUser? UserOf(Caller? found)
     {
-        if (Of(call) is not { } caller)
+        if (found is not { } caller)
         {
             return null;
         }

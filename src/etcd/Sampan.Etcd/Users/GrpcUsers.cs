@@ -21,7 +21,7 @@ internal sealed class GrpcUsers : IDisposable
     public GrpcUsers(EtcdServiceOptions options, UserDirectory users, AuditLog audit, TimeProvider time)
     {
         _users = users;
-        _callers = new Callers(users, EtcdServices.TokensOf(options, time), audit);
+        _callers = new Callers(users, EtcdServices.TokensOf(options, users, time), audit);
         _logins = new BasicLogins(audit);
         Audit = audit;
     }

@@ -29,7 +29,7 @@ internal sealed class HttpReaders : IDisposable
     {
         (_users, _areCertificatesUsers) = (users, areCertificatesUsers);
         _logins = new BasicLogins(audit);
-        _tokens = EtcdServices.TokensOf(options, time);
+        _tokens = EtcdServices.TokensOf(options, users, time);
     }
 
     /// <summary>
@@ -56,6 +56,19 @@ internal sealed class HttpReaders : IDisposable
         }
 
         return user.IsRoot || user.Reads.Covers(keys) ? StatusCodes.Status200OK : StatusCodes.Status403Forbidden;
+    }
+
+    /// <summary>Whether the request may read all these ranges. It does not change the response.</summary>
+    public async ValueTask<bool> MayReadAsync(HttpContext http, IReadOnlyList<KeyRange> ranges)
+    {
+        var state = _users.Current;
+        if (!state.IsEnabled)
+        {
+            return true;
+        }
+
+        return await FindAsync(http, state).ConfigureAwait(false) is { } user
+            && (user.IsRoot || ranges.All(keys => user.Reads.Covers(keys)));
     }
 
     /// <inheritdoc/>

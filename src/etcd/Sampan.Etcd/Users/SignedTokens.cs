@@ -17,12 +17,16 @@ internal sealed class SignedTokens : ITokens
     private const int SignatureBytes = HMACSHA256.HashSizeInBytes;
 
     private readonly TimeSpan? _lifetime;
+    private readonly TimeSpan? _idleLimit;
+    private readonly TokenUses _uses;
     private readonly TimeProvider _time;
 
-    /// <summary>Creates tokens that are valid for this time; null: until the password changes.</summary>
-    public SignedTokens(TimeSpan? lifetime, TimeProvider time)
+    /// <summary>Creates tokens that expire as the options say. All services of a member share the uses.</summary>
+    public SignedTokens(EtcdServiceOptions options, TokenUses uses, TimeProvider time)
     {
-        _lifetime = lifetime;
+        _lifetime = options.TokenLifetime;
+        _idleLimit = options.TokenIdleLimit;
+        _uses = uses;
         _time = time;
     }
 
@@ -57,9 +61,19 @@ internal sealed class SignedTokens : ITokens
         }
 
         var issued = DateTimeOffset.FromUnixTimeMilliseconds(BinaryPrimitives.ReadInt64LittleEndian(content[8..]));
-        return _lifetime is { } lifetime && _time.GetUtcNow() - issued >= lifetime
-            ? null
-            : new Caller(
-                Encoding.UTF8.GetString(content[HeaderBytes..]), BinaryPrimitives.ReadUInt64LittleEndian(content));
+        var now = _time.GetUtcNow();
+        if (_lifetime is { } lifetime && now - issued >= lifetime)
+        {
+            return null;
+        }
+
+        if (_idleLimit is { } limit
+            && !_uses.TryUse(BinaryPrimitives.ReadUInt128LittleEndian(signature), issued, now, limit))
+        {
+            return null;
+        }
+
+        return new Caller(
+            Encoding.UTF8.GetString(content[HeaderBytes..]), BinaryPrimitives.ReadUInt64LittleEndian(content));
     }
 }

@@ -25,6 +25,9 @@ internal sealed class UserDirectory : IAuthObserver
     /// <summary>Whether users are required, but this member's state does not have them yet.</summary>
     public bool IsAwaited => IsRequired && !_current.IsEnabled;
 
+    /// <summary>When the tokens of these users were last used at this member.</summary>
+    internal TokenUses TokenUses { get; } = new();
+
     /// <summary>The users and roles of the state machine, whatever the settings require.</summary>
     internal AuthState Stored => _current;
 

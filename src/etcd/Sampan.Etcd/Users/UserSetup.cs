@@ -18,6 +18,9 @@ internal sealed class UserSetup(UserDirectory users, GroupClient etcd, AuditLog 
 
     private readonly PasswordChecks _passwords = new();
 
+    /// <summary>The cause of the changes, for the log.</summary>
+    public string Author { get; init; } = "the setting users-dir";
+
     /// <summary>Adds a user, or changes its password. A user of certificates, which has no password, stays.</summary>
     public async Task SetPasswordAsync(string name, string password, CancellationToken cancellation)
     {
@@ -55,19 +58,24 @@ internal sealed class UserSetup(UserDirectory users, GroupClient etcd, AuditLog 
                 .ConfigureAwait(false);
         }
 
-        foreach (var permission in findMissing(known?.Permissions ?? []))
-        {
-            var grant = new AuthRoleGrantPermissionRequest { Name = role, Perm = permission };
-            await ChangeAsync(
-                AuthChangeKind.RoleGrantPermission, grant.ToByteArray(), AuthService.Describe(grant), cancellation)
-                .ConfigureAwait(false);
-        }
-
+        await PermitAsync(role, findMissing(known?.Permissions ?? []), cancellation).ConfigureAwait(false);
         if (users.Stored.Users.GetValueOrDefault(user)?.Roles.Contains(role) != true)
         {
             var request = new AuthUserGrantRoleRequest { User = user, Role = role }.ToByteArray();
             await ChangeAsync(
                 AuthChangeKind.UserGrantRole, request, $"granted the role {role} to the user {user}", cancellation)
+                .ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>Adds permissions to a role.</summary>
+    public async Task PermitAsync(string role, IEnumerable<Permission> permissions, CancellationToken cancellation)
+    {
+        foreach (var permission in permissions)
+        {
+            var grant = new AuthRoleGrantPermissionRequest { Name = role, Perm = permission };
+            await ChangeAsync(
+                AuthChangeKind.RoleGrantPermission, grant.ToByteArray(), AuthService.Describe(grant), cancellation)
                 .ConfigureAwait(false);
         }
     }
@@ -95,7 +103,7 @@ internal sealed class UserSetup(UserDirectory users, GroupClient etcd, AuditLog 
         var applied = await etcd.ProposeAsync(command, cancellation).ConfigureAwait(false);
         if (EtcdCodec.Decode(applied.Result, out _) == EtcdError.None)
         {
-            audit.Changed("the setting users-dir", done);
+            audit.Changed(Author, done);
         }
     }
 }

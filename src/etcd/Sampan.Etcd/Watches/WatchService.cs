@@ -92,9 +92,10 @@ internal sealed class WatchService
         GrpcCall call,
         CancellationToken ended)
     {
+        var opener = _requests.Callers.FindOpener(call);
         while (await requests.ReadAsync().ConfigureAwait(false) is { } request)
         {
-            var refusal = RefusalOf(request, call, out var user);
+            var refusal = RefusalOf(request, call, opener, out var user);
             if (refusal is null && request.CreateRequest is not null)
             {
                 rights.Note(user);
@@ -109,7 +110,7 @@ internal sealed class WatchService
         }
     }
 
-    private string? RefusalOf(WatchRequest request, GrpcCall call, out AuthUser? user)
+    private string? RefusalOf(WatchRequest request, GrpcCall call, Caller? opener, out AuthUser? user)
     {
         user = null;
         if (request.CreateRequest is not { } create)
@@ -119,7 +120,7 @@ internal sealed class WatchService
 
         try
         {
-            user = _requests.Callers.FindUser(call);
+            user = _requests.Callers.FindUser(call, opener);
             return user is { IsRoot: false } && !user.Reads.Covers(EtcdRanges.Of(create.Key, create.RangeEnd))
                 ? ReasonOf(EtcdErrors.Of(EtcdError.PermissionDenied))
                 : null;

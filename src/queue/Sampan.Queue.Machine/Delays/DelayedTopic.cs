@@ -1,5 +1,6 @@
 using System.Globalization;
 using Sampan.Base;
+using Sampan.Queue.Machine.Earlier;
 using Sampan.Queue.Machine.Records;
 
 namespace Sampan.Queue.Machine.Delays;
@@ -92,8 +93,14 @@ internal static class DelayedTopic
     /// </summary>
     public static bool HasShortTime(BatchMessage message) => message.FindText(AtHeader) is { Length: < 13 };
 
+    /// <summary>Whether the header <c>delay</c> is no duration, even if a stored message can have it.</summary>
+    public static bool HasWrongDelay(BatchMessage message) =>
+        message.FindText(DelayHeader) is { } text && Quantities.ParseDuration(text) is null;
+
     private static long? ParseDelay(string text) =>
-        Quantities.ParseDuration(text) is { Ticks: >= 0 } delay ? (long)Math.Ceiling(delay.TotalMilliseconds) : null;
+        (Quantities.ParseDuration(text) ?? AmbiguousDelays.Parse(text)) is { Ticks: >= 0 } delay
+            ? (long)Math.Ceiling(delay.TotalMilliseconds)
+            : null;
 
     /// <summary>
     /// Returns a time in Unix milliseconds. A time without a zone is refused, because the producer's zone is unknown.

@@ -188,7 +188,8 @@ internal sealed class Partition
         {
             // As in Kafka, a partition keeps at least the bytes of its limit.
             restBytes -= file.LengthBytes;
-            if (!IsOld(file.LastTimeTicks) && (limits.SizeBytes < 0 || restBytes < limits.SizeBytes))
+            var hasExpired = IsOld(file.LastTimeTicks) && file.EndOffset <= limits.HeldOffset;
+            if (!hasExpired && (limits.SizeBytes < 0 || restBytes < limits.SizeBytes))
             {
                 break;
             }

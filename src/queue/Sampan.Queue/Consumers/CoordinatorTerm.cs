@@ -166,8 +166,11 @@ internal sealed class CoordinatorTerm
     {
         while (true)
         {
+            // The retention gets this time to delete what an expired group has read. Without the group, these messages
+            // would stay as if they had never had a reader.
+            var before = _time.GetUtcNow();
             await Task.Delay(_expiryInterval, _time, _term.Ended).ConfigureAwait(false);
-            await Capacity.ExpireAsync(_time.GetUtcNow(), _term.Ended).ConfigureAwait(false);
+            await Capacity.ExpireAsync(before, _term.Ended).ConfigureAwait(false);
         }
     }
 

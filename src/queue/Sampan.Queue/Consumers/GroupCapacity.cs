@@ -7,6 +7,7 @@ namespace Sampan.Queue.Consumers;
 
 /// <summary>Keeps room for new consumer groups during one term. Only expiry deletes offsets. Any thread.</summary>
 /// <remarks>
+/// The <see cref="HandlerGroups"/> stay until an administrator deletes them, because the retention waits for them.
 /// The command that deletes a group also deletes its offsets, so no commit may come between the check and the command:
 /// <list type="number">
 /// <item>A group is marked only while none of its commits is in progress. Its next commits must be retried.</item>
@@ -55,9 +56,10 @@ internal sealed class GroupCapacity(
                 .ConfigureAwait(false);
             term.Change((coordinator, _) => deleted.ForEach(one => coordinator.Forget(one.Name, one.Revision)));
 
-            var unused = await ReadAsync(
-                table => table.Groups.Where(pair => pair.Value.IsUnused()).OrderBy(pair => pair.Value.UsedAt)
-                    .Take(table.Groups.Count - kept).Select(pair => pair.Key).ToArray(),
+            var unused = await catalog.ReadAsync(
+                state => ListDeletable(state, group => group.IsUnused())
+                    .Take(state.Consumers.Groups.Count - kept).ToArray(),
+                ReadConsistency.Local,
                 ended).ConfigureAwait(false);
             foreach (var names in unused.Chunk(DeletionsMax))
             {
@@ -75,8 +77,8 @@ internal sealed class GroupCapacity(
     {
         try
         {
-            var expired = await ReadAsync(
-                table => table.Groups.Where(pair => IsDue(pair.Value)).Select(pair => pair.Key).ToArray(), ended)
+            var expired = await catalog
+                .ReadAsync(state => ListDeletable(state, IsDue).ToArray(), ReadConsistency.Local, ended)
                 .ConfigureAwait(false);
             foreach (var names in expired.Chunk(DeletionsMax))
             {
@@ -136,6 +138,14 @@ internal sealed class GroupCapacity(
 
         void Report(string reason) =>
             events.OnGroupEvent(new(ConsumerGroupEventKind.CommitRefused, group, Consumer: null, reason));
+    }
+
+    // The list begins with the group that was used longest ago.
+    private static IEnumerable<string> ListDeletable(Catalog.CatalogState state, Func<ConsumerGroup, bool> isDue)
+    {
+        var handlers = HandlerGroups.FindTopics(state);
+        return state.Consumers.Groups.Where(pair => isDue(pair.Value) && !handlers.Contains(pair.Key))
+            .OrderBy(pair => pair.Value.UsedAt).Select(pair => pair.Key);
     }
 
     private async Task DeleteAsync(

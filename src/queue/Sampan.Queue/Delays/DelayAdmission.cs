@@ -47,7 +47,8 @@ internal readonly record struct DelayAdmission(KafkaError Error, string? Reason,
         return message switch
         {
             _ when DelayedTopic.Is(topic.Name) => $"the header 'topic' cannot be {DelayedTopic.Name}",
-            _ when DelayedTopic.FindDueTime(message) is null || DelayedTopic.HasShortTime(message) =>
+            _ when DelayedTopic.FindDueTime(message) is null || DelayedTopic.HasShortTime(message)
+                || DelayedTopic.HasWrongDelay(message) =>
                 "a delayed message needs either the header 'delay' (such as 500ms, 30s, 10m, 1h30m or 7d) or the "
                 + "header 'at' (such as 2030-01-31T08:00:00Z, or Unix milliseconds), at most 10 years ahead",
             _ when DelayedTopic.FindPartition(message, topic.Partitions) is null => string.Create(

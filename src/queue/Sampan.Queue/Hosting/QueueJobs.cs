@@ -4,6 +4,7 @@ using Sampan.GroupAccess;
 using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Queue.Catalog;
+using Sampan.Queue.Catalog.Consumers;
 using Sampan.Queue.Machine;
 using Sampan.Queue.Machine.Delays;
 using Sampan.Regions.Storage;
@@ -24,6 +25,9 @@ internal sealed class QueueJobs(
     private static readonly TimeSpan _interval = TimeSpan.FromSeconds(1);
 
     private (CatalogView View, long Timestamp) _deleted = (CatalogView.Empty, host.Time.GetTimestamp());
+
+    /// <summary>The topics in this member's regions that keep messages beyond their retention. Any thread.</summary>
+    public IReadOnlyList<OverdueMessages> Overdue { get; private set; } = [];
 
     /// <summary>Declares the jobs.</summary>
     public StoreJob[] Declare()
@@ -48,7 +52,11 @@ internal sealed class QueueJobs(
     /// <summary>Returns the commands that delete the expired messages and the deleted topics of a region.</summary>
     /// <remarks>It adds the trims of these commands to the empty list, if there is one.</remarks>
     public static List<byte[]> PlanDeletions(
-        QueueMachine machine, CatalogView view, DateTimeOffset now, List<PartitionTrim>? trims = null)
+        QueueMachine machine,
+        CatalogView view,
+        DateTimeOffset now,
+        Func<Topic, int, RetentionHold> holdOf,
+        List<PartitionTrim>? trims = null)
     {
         if (machine.State.IsRestored)
         {
@@ -62,7 +70,8 @@ internal sealed class QueueJobs(
         {
             if (view.FindTopic(partition.Topic) is { } topic)
             {
-                var limits = new RetentionLimits(topic.RetentionMs ?? -1, topic.RetentionBytes ?? -1);
+                var limits = new RetentionLimits(
+                    topic.RetentionMs ?? -1, topic.RetentionBytes ?? -1, holdOf(topic, partition.Number).Offset);
                 if (machine.PlanRetention(partition, limits, now.UtcTicks) is { } trim)
                 {
                     // A delayed message stays until it is delivered. Its file is still closed, so that it can go then.
@@ -132,12 +141,43 @@ internal sealed class QueueJobs(
             }
 
             await report([], stopping).ConfigureAwait(false);
+            await FindOverdueAsync(stopping).ConfigureAwait(false);
         }
+    }
+
+    // Followers look too, so that a change of the leader does not end the alarm.
+    private async Task FindOverdueAsync(CancellationToken stopping)
+    {
+        var old = OverdueMessages.ListOld(queue.Machines.Machines, queue.Catalog.View, queue.Time.GetUtcNow());
+        if (old.Count == 0)
+        {
+            Overdue = [];
+            return;
+        }
+
+        try
+        {
+            var topics = old.Select(one => one.Topic.Id);
+            var readers = await ReadReadersAsync(topics, ReadConsistency.Local, stopping).ConfigureAwait(false);
+            Overdue = OverdueMessages.Find(old, readers);
+        }
+        catch (RaftException)
+        {
+            // The previous result stays until the next check.
+        }
+    }
+
+    private ValueTask<ILookup<long, TopicReader>> ReadReadersAsync(
+        IEnumerable<long> topics, ReadConsistency consistency, CancellationToken stopping)
+    {
+        var ids = topics.ToHashSet();
+        return queue.Catalog.ReadAsync(state => TopicReader.Copy(state, ids), consistency, stopping);
     }
 
     private async Task TryDeleteAsync(QueueMachine machine, CancellationToken stopping)
     {
-        if (PlanDeletions(machine, queue.Catalog.View, queue.Time.GetUtcNow()).Count == 0)
+        // Holds only prevent deletions, so they are not read while nothing is due.
+        if (PlanDeletions(machine, queue.Catalog.View, queue.Time.GetUtcNow(), (_, _) => RetentionHold.None) is [])
         {
             return;
         }
@@ -146,17 +186,18 @@ internal sealed class QueueJobs(
         {
             // This member may not know yet that a topic now keeps its messages longer.
             var view = await queue.Catalog.ReadViewAsync(stopping).ConfigureAwait(false);
+            var topics = machine.GetPartitions().Select(status => status.Partition.Topic);
+            var readers = await ReadReadersAsync(topics, ReadConsistency.Linearizable, stopping).ConfigureAwait(false);
             var trims = new List<PartitionTrim>();
-            var commands = PlanDeletions(machine, view, queue.Time.GetUtcNow(), trims);
-            var expired = trims.ToLookup(
-                trim => view.FindTopic(trim.Partition.Topic)?.Name ?? string.Empty,
-                trim => (machine.GetStatus(trim.Partition), trim.Offset),
-                StringComparer.Ordinal);
+            var commands = PlanDeletions(
+                machine,
+                view,
+                queue.Time.GetUtcNow(),
+                (topic, number) => RetentionHold.Of(topic, number, readers[topic.Id]),
+                trims);
 
             // The report comes first, because nothing would show the loss after a crash between the two steps.
-            var unread = await queue.Catalog
-                .ReadAsync(state => UnreadMessages.Find(state, expired), ReadConsistency.Linearizable, stopping)
-                .ConfigureAwait(false);
+            var unread = UnreadMessages.Find(machine, trims, view, readers);
             if (unread.Count > 0)
             {
                 await report(unread, stopping).ConfigureAwait(false);

@@ -1,4 +1,5 @@
 using Sampan.Queue.Catalog;
+using Sampan.Queue.Catalog.Consumers;
 using Sampan.Queue.Delays;
 using Sampan.Queue.Machine;
 
@@ -11,53 +12,30 @@ namespace Sampan.Queue.Hosting;
 internal sealed record UnreadMessages(string Topic, string? Group, long Count)
 {
     /// <summary>Compares the deletions of a region with the committed offsets.</summary>
-    /// <param name="state">The catalog.</param>
-    /// <param name="trims">For each topic, its partitions and the offsets at which they will begin.</param>
+    /// <param name="machine">The region.</param>
+    /// <param name="trims">Its partitions, and the offsets at which they will begin.</param>
+    /// <param name="view">The topics.</param>
+    /// <param name="readers">The readers of each topic.</param>
     public static List<UnreadMessages> Find(
-        CatalogState state, ILookup<string, (PartitionStatus Status, long Offset)> trims)
+        QueueMachine machine, List<PartitionTrim> trims, CatalogView view, ILookup<long, TopicReader> readers)
     {
-        var handlers = FindHandlers(state).ToLookup(one => one.Topic, one => one.Group, StringComparer.Ordinal);
-        var readers = state.Consumers.Groups
-            .SelectMany(group => group.Value.Offsets.Keys.Where(trims.Contains), (group, topic) => (topic, group.Key))
-            .ToLookup(one => one.topic, one => one.Key, StringComparer.Ordinal);
-        return
-        [
-            .. trims.Select(topic => (DeadLetters.IsTopic(topic.Key)
-                    ? [null]
-                    : readers[topic.Key].Union<string?>(handlers[topic.Key], StringComparer.Ordinal))
-                .Select(group => new UnreadMessages(topic.Key, group, CountUnread(topic.Key, group)))
-                .Where(unread => unread.Count > 0).MaxBy(unread => unread.Count)).OfType<UnreadMessages>(),
-        ];
-
-        // Without an offset, a handler begins with the oldest message. Other consumers may want only new ones.
-        long CountUnread(string topic, string? group)
+        var found = new List<UnreadMessages>();
+        foreach (var ofTopic in trims.GroupBy(trim => trim.Partition.Topic))
         {
-            var offsets = group is null ? null : state.Consumers.Groups.GetValueOrDefault(group);
-            var first = group is null || handlers[topic].Contains(group, StringComparer.Ordinal) ? 0 : long.MaxValue;
-            return trims[topic].Sum(trim => Math.Max(
-                0,
-                trim.Status.CountFrom(offsets?.FindOffset(topic, trim.Status.Partition.Number)?.Offset ?? first)
-                    - trim.Status.CountFrom(trim.Offset)));
-        }
-    }
-
-    // The topic TOPIC.GROUP.retry shows a handler, even one that has been down for so long that its group has expired.
-    private static IEnumerable<(string Topic, string Group)> FindHandlers(CatalogState state)
-    {
-        const string Suffix = DeadLetters.RetrySuffix;
-        foreach (var retries in state.Topics.Keys.Where(name => name.EndsWith(Suffix, StringComparison.Ordinal)))
-        {
-            // Both names can contain dots.
-            var both = retries[..^Suffix.Length];
-            var splits = Enumerable.Range(0, both.Length).Reverse().Where(dot => both[dot] == '.')
-                .Select(dot => (Topic: both[..dot], Group: both[(dot + 1)..]))
-                .Where(split => state.Topics.ContainsKey(split.Topic))
-                .OrderByDescending(split => state.Consumers.Groups.ContainsKey(split.Group));
-            foreach (var (topic, group) in splits.Take(1))
+            var topic = view.FindTopic(ofTopic.Key)?.Name ?? string.Empty;
+            var losses = DeadLetters.IsTopic(topic)
+                ? [new(topic, Group: null, CountUnread(ofTopic, _ => 0))]
+                : readers[ofTopic.Key].Select(
+                    reader => new UnreadMessages(topic, reader.Group, CountUnread(ofTopic, reader.NeededFrom)));
+            if (losses.MaxBy(loss => loss.Count) is { Count: > 0 } largest)
             {
-                yield return (topic, group);
-                yield return (retries, group);
+                found.Add(largest);
             }
         }
+
+        return found;
+
+        long CountUnread(IEnumerable<PartitionTrim> some, Func<int, long> neededFrom) => some.Sum(
+            trim => machine.GetStatus(trim.Partition).CountBetween(neededFrom(trim.Partition.Number), trim.Offset));
     }
 }

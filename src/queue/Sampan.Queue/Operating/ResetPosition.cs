@@ -63,8 +63,8 @@ internal sealed class ResetPosition(string field, string text, DateTimeOffset no
                 Math.Min(time, DateTimeOffset.MaxValue.ToUnixTimeMilliseconds()));
         }
 
-        // 09:00:00 could be a time of day or an age, and 6M could be months.
-        return text.Contains(':', StringComparison.Ordinal) || text.TrimEnd().EndsWith('M')
+        // 09:00:00 could be a time of day or an age.
+        return text.Contains(':', StringComparison.Ordinal)
             || Quantities.ParseDuration(text) is not { TotalDays: >= 0 and <= 100_000 } age ? null : now - age;
     }
 }

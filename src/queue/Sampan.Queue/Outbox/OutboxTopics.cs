@@ -97,6 +97,8 @@ internal sealed class OutboxTopics(QueueStore queue) : IOutboxTopics
         if (view.FindTopic(message.Topic) is not { } topic)
         {
             return Topic.FindNameProblem(message.Topic)
+                ?? FirstUse.FindObjection(
+                    message.Topic, wasRefused: false, view.WasDeleted(message.Topic), isHandler: false)
                 ?? $"the topic {message.Topic} does not exist, and the cluster does not create it for this user: "
                 + "create it with `sampan topics create`";
         }
@@ -134,7 +136,9 @@ internal sealed class OutboxTopics(QueueStore queue) : IOutboxTopics
     {
         var view = await ReadViewAsync(CancellationToken.None).ConfigureAwait(false);
         var refused = await queue.Catalog.ReadRefusedTopicsAsync(CancellationToken.None).ConfigureAwait(false);
-        if (view.FindTopic(name) is null && !refused.Contains(name, StringComparer.Ordinal))
+        var objection = FirstUse.FindObjection(
+            name, refused.Contains(name, StringComparer.Ordinal), view.WasDeleted(name), isHandler: false);
+        if (view.FindTopic(name) is null && objection is null)
         {
             var settings = DeadLetters.InheritSettings(name, view);
             await queue.CreateTopicAsync(name, queue.Options.DefaultPartitions, settings, isDryRun: false, default)

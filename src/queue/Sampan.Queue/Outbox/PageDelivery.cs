@@ -17,7 +17,7 @@ namespace Sampan.Queue.Outbox;
 /// Each message is stored once, and after the earlier messages of its partition (I-108):
 /// <list type="number">
 /// <item>The caller passes the first rows that each topic still has, without a gap.</item>
-/// <item>A row stores its partition before it is delivered, and keeps it while the topic has that partition.</item>
+/// <item>A row stores its partition before it is delivered, and keeps it until its topic is deleted.</item>
 /// <item>A partition skips the positions up to the last one that it has stored.</item>
 /// <item>A row is deleted only after its partition has stored it.</item>
 /// </list>
@@ -55,13 +55,12 @@ internal sealed class PageDelivery(QueueStore queue, StoreHost host, StoredOutbo
             }
 
             var message = OutboxTopics.Convert(row.Message, row.Position, row.TimeTicks);
-            var number = row.Partition < topic.Partitions
-                ? row.Partition.GetValueOrDefault()
-                : KeyPartitions.Of(message, topic.Partitions);
+            var keeps = KeepsPartition(row, topic, queue.Skips.RestoredMs);
+            var number = keeps ? row.Partition.GetValueOrDefault() : KeyPartitions.Of(message, topic.Partitions);
             messages.Add(new(row, topic, new PartitionId(topic.Id, number), message));
-            if (number != row.Partition)
+            if (!keeps)
             {
-                chosen.Add(row with { Partition = number });
+                chosen.Add(row with { TopicId = topic.Id, Partition = number });
             }
         }
 
@@ -84,6 +83,19 @@ internal sealed class PageDelivery(QueueStore queue, StoreHost host, StoredOutbo
         await outbox.DeleteAsync(messages.Select(one => one.Row), stopping).ConfigureAwait(false);
         Delivered = messages.Count;
         return true;
+    }
+
+    // Whether the partition that a row has stored is one of this topic, which may have stored its message already.
+    private static bool KeepsPartition(OutboxRow row, Topic topic, long restoredMs)
+    {
+        if (row.Partition is not { } number || number >= topic.Partitions)
+        {
+            return false;
+        }
+
+        // A restore gives a topic a new ID, but keeps its partitions. A later topic has the time as its ID.
+        var isRestored = topic.Id < restoredMs;
+        return row.TopicId is null || row.TopicId == topic.Id || isRestored;
     }
 
     // A single message fits into a command, because its write did.

@@ -6,6 +6,7 @@ using Sampan.Placement;
 using Sampan.Regions.Machine.Format;
 using Sampan.Regions.Machine.Moves;
 using Sampan.Regions.Machine.Ranges;
+using Sampan.Regions.Machine.State;
 using Sampan.Regions.Machine.Transactions;
 using Sampan.Regions.Machine.Writes;
 using Sampan.Transactions;
@@ -22,29 +23,30 @@ internal sealed class SnapshotScan(WriteCoordinator coordinator)
 
     private readonly UInt128 _id = coordinator.NextId();
 
-    // In the order of the scan. A view stays in its region, also if its keys move.
+    // In the order of the keys. A view stays in its region, also if its keys move.
     private readonly List<(GroupId Region, KeyRange Keys)> _views = [];
+    private long _renewedAt;
 
     /// <summary>Freezes the views, returns their keys, and releases them.</summary>
+    /// <param name="scan">The keys.</param>
+    /// <param name="beforePage">Gets the rest of a view before each page, and can refuse it.</param>
+    /// <param name="cancellation">Ends the enumeration.</param>
     public async IAsyncEnumerable<FoundKey> ReadAsync(
-        KeyScan scan, [EnumeratorCancellation] CancellationToken cancellation)
+        KeyScan scan, Action<KeyScan> beforePage, [EnumeratorCancellation] CancellationToken cancellation)
     {
-        await FreezeAsync(scan, cancellation).ConfigureAwait(false);
+        await FreezeAsync([scan.Range], cancellation).ConfigureAwait(false);
         try
         {
-            var renewed = coordinator.Time.GetTimestamp();
-            foreach (var (region, keys) in _views)
+            foreach (var (region, keys) in scan.IsBack ? Enumerable.Reverse(_views) : _views)
             {
-                var part = (scan with { Range = keys })
-                    .ReadAsync((rest, keysMax) => ReadPageAsync(region, rest, keysMax, cancellation));
+                var part = (scan with { Range = keys }).ReadAsync((rest, keysMax) =>
+                {
+                    beforePage(rest);
+                    return ReadPageAsync(region, rest, keysMax, cancellation);
+                });
                 await foreach (var found in part.ConfigureAwait(false))
                 {
-                    if (coordinator.Time.GetElapsedTime(renewed) >= _renewalInterval)
-                    {
-                        renewed = coordinator.Time.GetTimestamp();
-                        Notify(TransactionStepKind.RenewView);
-                    }
-
+                    KeepViews();
                     yield return found;
                 }
             }
@@ -55,14 +57,79 @@ internal sealed class SnapshotScan(WriteCoordinator coordinator)
         }
     }
 
-    private async Task FreezeAsync(KeyScan scan, CancellationToken cancellation)
+    /// <summary>The same for only the first page of a range that can have keys.</summary>
+    public async Task<(IReadOnlyList<FoundKey> Found, ReadOnlyMemory<byte>? Next)> ReadFirstPageAsync(
+        KeyScan scan, int keysMax, CancellationToken cancellation)
     {
-        if (RangeDivision.Fit(scan.Range.Copy()) is not { } range)
+        await FreezeAsync([scan.Range], cancellation).ConfigureAwait(false);
+        try
+        {
+            var (region, keys) = scan.IsBack ? _views[^1] : _views[0];
+            var page = await ReadPageAsync(region, scan with { Range = keys }, keysMax, cancellation)
+                .ConfigureAwait(false);
+            if (page.Next is null && _views.Count > 1)
+            {
+                return (page.Found, scan.IsBack ? keys.Start : keys.End);
+            }
+
+            return (page.Found, page.Next);
+        }
+        finally
+        {
+            Notify(TransactionStepKind.ReleaseView);
+        }
+    }
+
+    /// <summary>The same for single keys within some ranges. An absent key has the revision 0.</summary>
+    public async Task<IReadOnlyList<FoundKey>> GetAsync(
+        KeyRange[] ranges, IReadOnlyList<Bytes> keys, CancellationToken cancellation)
+    {
+        await FreezeAsync(ranges, cancellation).ConfigureAwait(false);
+        try
+        {
+            var found = new List<FoundKey>(keys.Count);
+            foreach (var part in keys.Chunk(RegionLimits.KeysMax))
+            {
+                KeepViews();
+                found.AddRange(
+                    await Task.WhenAll(part.Select(key => GetAsync(key, cancellation))).ConfigureAwait(false));
+            }
+
+            return found;
+        }
+        finally
+        {
+            Notify(TransactionStepKind.ReleaseView);
+        }
+    }
+
+    private async Task<FoundKey> GetAsync(Bytes key, CancellationToken cancellation)
+    {
+        var region = _views.Find(view => view.Keys.Contains(key.Span)).Region;
+        var scan = new KeyScan(KeyRange.Of(key.Span), RegionQueryKind.Scan);
+        var page = await ReadPageAsync(region, scan, keysMax: 1, cancellation).ConfigureAwait(false);
+        return page.Found is [var found] ? found : default;
+    }
+
+    private void KeepViews()
+    {
+        if (coordinator.Time.GetElapsedTime(_renewedAt) >= _renewalInterval)
+        {
+            _renewedAt = coordinator.Time.GetTimestamp();
+            Notify(TransactionStepKind.RenewView);
+        }
+    }
+
+    private async Task FreezeAsync(KeyRange[] keys, CancellationToken cancellation)
+    {
+        var fitting = keys.Select(range => RangeDivision.Fit(range.Copy())).OfType<KeyRange>();
+        WriteOperation[] freezes = [.. fitting.Select(range => Freeze(range))];
+        if (freezes is [])
         {
             return;
         }
 
-        var ranges = new RangeDivision(coordinator.Router, [Freeze(range)], (_, piece) => Freeze(piece));
+        var ranges = new RangeDivision(coordinator.Router, freezes, (_, piece) => Freeze(piece));
         RegionResult result;
         try
         {
@@ -74,13 +141,10 @@ internal sealed class SnapshotScan(WriteCoordinator coordinator)
             throw new RaftException(failure.Code, RequestOutcome.NotApplied, failure.Message, failure);
         }
 
-        _views.AddRange(KeyValueStore.RequireDone(result).Found
-            .Select(view => (new GroupId(view.Revision), KeyScan.Of(view.Key, view.Value, scan.Kind).Range)));
+        _renewedAt = coordinator.Time.GetTimestamp();
+        _views.AddRange(KeyValueStore.RequireDone(result).Found.Select(
+            view => (new GroupId(view.Revision), KeyScan.Of(view.Key, view.Value, RegionQueryKind.Scan).Range)));
         _views.Sort(static (one, other) => one.Keys.Start.Span.SequenceCompareTo(other.Keys.Start.Span));
-        if (scan.IsBack)
-        {
-            _views.Reverse();
-        }
     }
 
     private WriteOperation Freeze(in KeyRange range) => WriteOperation.FreezeRange(range, _id);
@@ -95,7 +159,8 @@ internal sealed class SnapshotScan(WriteCoordinator coordinator)
             RaftErrorCode.Unavailable,
             RequestOutcome.NotApplied,
             $"Region {RegionNumber.Of(region)} no longer has the snapshot: a replica has restarted or moved, or the "
-            + "caller has taken no key for four minutes. Begin the scan again.");
+            + "caller has taken no key for four minutes. Begin the scan again. If it need not show one point in "
+            + "time, use ReadConsistency.PageByPage, or --page-by-page in the CLI.");
     }
 
     // If a step fails, the view expires, and a page that still needs it reports that.

@@ -11,4 +11,7 @@ internal sealed class ClientBatching(IRegionDirectory directory, TimeProvider ti
 
     /// <summary>When gets leave. They do not wait for writes.</summary>
     public BatchRounds Gets { get; } = new(directory, time);
+
+    /// <summary>The writes that were canceled or have timed out.</summary>
+    public UnsettledWrites Unsettled { get; } = new();
 }

@@ -1,6 +1,7 @@
 using Sampan.Base;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Regions.Machine.Format;
+using Sampan.Regions.Machine.Transactions;
 using Sampan.Regions.Machine.Writes;
 
 namespace Sampan.Routing;
@@ -9,7 +10,12 @@ namespace Sampan.Routing;
 /// Joins the single writes, the steps, or the gets that callers send to one region at the same time. They share a log
 /// entry, or a read index and a view. Any thread.
 /// </summary>
-internal sealed class RegionBatches(RegionClient region, IRegionDirectory directory, BatchRounds rounds, bool isWrite)
+/// <param name="region">Sends the batches.</param>
+/// <param name="directory">Runs the callers.</param>
+/// <param name="rounds">Decides when a batch leaves.</param>
+/// <param name="unsettled">Gets the writes that are canceled; null for batches of gets.</param>
+internal sealed class RegionBatches(
+    RegionClient region, IRegionDirectory directory, BatchRounds rounds, UnsettledWrites? unsettled)
 {
     /// <summary>A larger request is sent alone.</summary>
     public const int ItemBytesMax = 16 << 10;
@@ -28,6 +34,8 @@ internal sealed class RegionBatches(RegionClient region, IRegionDirectory direct
     /// <summary>The command of a batch of writes. For steps, the operand of each item is the encoded step.</summary>
     public RegionCommandKind Kind { get; init; } = RegionCommandKind.WriteEach;
 
+    private bool IsWrite => unsettled is not null;
+
     /// <summary>
     /// Sends an operation, or reads its key. Returns null if the request had no effect and must be sent alone, because
     /// the batch was too large or was refused, perhaps for the request of another caller. A request that is canceled
@@ -41,7 +49,7 @@ internal sealed class RegionBatches(RegionClient region, IRegionDirectory direct
         {
             if (_open is not { } batch)
             {
-                batch = begun = new Batch(BatchFormat.Begin(isWrite, Math.Max(_lastBytes, _earlierBytes), Kind));
+                batch = begun = new Batch(BatchFormat.Begin(IsWrite, Math.Max(_lastBytes, _earlierBytes), Kind));
                 _earlierBytes = _lastBytes;
             }
 
@@ -51,7 +59,7 @@ internal sealed class RegionBatches(RegionClient region, IRegionDirectory direct
             {
                 batch.Request.Raw(item.Operand.Span);
             }
-            else if (isWrite)
+            else if (IsWrite)
             {
                 item.WriteTo(batch.Request);
             }
@@ -71,7 +79,9 @@ internal sealed class RegionBatches(RegionClient region, IRegionDirectory direct
         }
 
         rounds.Add(begun);
-        return caller.Task.WaitAsync(cancellation);
+        return IsWrite && cancellation.CanBeCanceled
+            ? WaitAsync(caller, item, cancellation)
+            : caller.Task.WaitAsync(cancellation);
     }
 
     /// <summary>Keeps a step for the next batch, unless many wait. Its result is discarded.</summary>
@@ -86,6 +96,23 @@ internal sealed class RegionBatches(RegionClient region, IRegionDirectory direct
 
             _deferred.Enqueue(step);
             return true;
+        }
+    }
+
+    // A batch that has left is sent until it has an answer, also without this caller.
+    private async Task<RegionResult?> WaitAsync(Caller caller, WriteOperation item, CancellationToken cancellation)
+    {
+        try
+        {
+            return await caller.Task.WaitAsync(cancellation).ConfigureAwait(false);
+        }
+        catch (OperationCanceledException)
+        {
+            var operations = RegionFormat.HasSteps(Kind)
+                ? RegionFormat.OperationsOf(TransactionStep.CommandOf(item.Operand.Span, Kind))
+                : [item];
+            unsettled?.Follow(operations ?? [], caller.Task);
+            throw;
         }
     }
 
@@ -133,10 +160,9 @@ internal sealed class RegionBatches(RegionClient region, IRegionDirectory direct
         rounds.End(period, batch.Callers.Count);
     }
 
-    // The next write of such a caller may have been sent alone in the meantime. The canceled one would overwrite it.
     private Batch WithoutCanceled(Batch batch)
     {
-        var rest = new Batch(BatchFormat.Begin(isWrite, batch.Request.Written.Length, Kind));
+        var rest = new Batch(BatchFormat.Begin(IsWrite, batch.Request.Written.Length, Kind));
         foreach (var caller in batch.Callers)
         {
             if (caller.IsCanceled)
@@ -156,18 +182,18 @@ internal sealed class RegionBatches(RegionClient region, IRegionDirectory direct
     {
         try
         {
-            var request = BatchFormat.End(batch.Request, isWrite, batch.Callers.Count + AddDeferred(batch.Request));
-            var all = isWrite
+            var request = BatchFormat.End(batch.Request, IsWrite, batch.Callers.Count + AddDeferred(batch.Request));
+            var all = IsWrite
                 ? await region.WriteAsync(request, CancellationToken.None).ConfigureAwait(false)
                 : await region.ReadAsync(request, ReadConsistency.Linearizable, default).ConfigureAwait(false);
             for (var i = 0; i < batch.Callers.Count; i++)
             {
-                batch.Callers[i].Answer = isWrite
+                batch.Callers[i].Answer = IsWrite
                     ? BatchFormat.ResultOfWrite(all, i)
                     : BatchFormat.ResultOfGet(all, i, batch.Callers[i].Key.Span);
             }
         }
-        catch (RaftException refusal) when ((!isWrite || refusal.Outcome == RequestOutcome.NotApplied)
+        catch (RaftException refusal) when ((!IsWrite || refusal.Outcome == RequestOutcome.NotApplied)
             && refusal.Code is RaftErrorCode.AccessDenied or RaftErrorCode.NoSpace or RaftErrorCode.TooLarge
                 or RaftErrorCode.InvalidRequest or RaftErrorCode.UnknownCommand)
         {

@@ -17,6 +17,9 @@ internal sealed class RegionClient
     private readonly RequestRetries _retries;
     private readonly CommandSender _sender;
 
+    // Null in the agents of a store, which send no writes of callers.
+    private readonly UnansweredCommands? _unanswered;
+
     // Null if this client sends each request alone. A batch is one command, so each kind of steps has its own.
     private readonly RegionBatches? _writes;
     private readonly RegionBatches? _gets;
@@ -38,12 +41,16 @@ internal sealed class RegionClient
         IRegionDirectory directory, GroupId region, ClientBatching shared, TimeSpan requestTimeout, TimeProvider time)
         : this(directory.Open(region), requestTimeout, time)
     {
-        _writes = new(this, directory, shared.Writes, isWrite: true);
-        _gets = new(this, directory, shared.Gets, isWrite: false);
-        _steps = new(this, directory, shared.Steps, isWrite: true) { Kind = RegionCommandKind.Steps };
-        _presenceSteps = new(this, directory, shared.Steps, isWrite: true) { Kind = RegionCommandKind.PresenceSteps };
-        _rangeSteps = new(this, directory, shared.Steps, isWrite: true) { Kind = RegionCommandKind.RangeSteps };
-        _messageSteps = new(this, directory, shared.Steps, isWrite: true) { Kind = RegionCommandKind.MessageSteps };
+        _unanswered = new UnansweredCommands(_channel, _retries, shared.Unsettled);
+        _writes = new(this, directory, shared.Writes, shared.Unsettled);
+        _gets = new(this, directory, shared.Gets, unsettled: null);
+        _steps = ForSteps(RegionCommandKind.Steps);
+        _presenceSteps = ForSteps(RegionCommandKind.PresenceSteps);
+        _rangeSteps = ForSteps(RegionCommandKind.RangeSteps);
+        _messageSteps = ForSteps(RegionCommandKind.MessageSteps);
+
+        RegionBatches ForSteps(RegionCommandKind kind) =>
+            new(this, directory, shared.Steps, shared.Unsettled) { Kind = kind };
     }
 
     /// <summary>Sends an atomic write, which takes effect at most once.</summary>
@@ -100,8 +107,33 @@ internal sealed class RegionClient
     }
 
     /// <summary>Sends a command, which takes effect at most once, however often it must be sent.</summary>
-    public async ValueTask<RegionResult> WriteAsync(Memory<byte> command, CancellationToken cancellation) =>
-        Decode(await _sender.SendAsync(command, term: null, cancellation).ConfigureAwait(false));
+    public async ValueTask<RegionResult> WriteAsync(Memory<byte> command, CancellationToken cancellation)
+    {
+        if (_unanswered is not null)
+        {
+            await _unanswered.MakeRoomAsync(cancellation).ConfigureAwait(false);
+        }
+
+        var mayStillApply = true;
+        try
+        {
+            var answer = await _sender.SendAsync(command, term: null, cancellation).ConfigureAwait(false);
+            mayStillApply = false;
+            return Decode(answer);
+        }
+        catch (RaftException failure) when (failure.Outcome == RequestOutcome.NotApplied)
+        {
+            mayStillApply = false;
+            throw;
+        }
+        finally
+        {
+            if (mayStillApply)
+            {
+                _unanswered?.Add(command);
+            }
+        }
+    }
 
     /// <summary>Sends an entry of a move, which has the same effect if it arrives several times.</summary>
     public async ValueTask<RegionResult> MoveAsync(ReadOnlyMemory<byte> entry, CancellationToken cancellation) =>

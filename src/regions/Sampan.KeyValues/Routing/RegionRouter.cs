@@ -45,6 +45,9 @@ internal sealed class RegionRouter
         _batching = new ClientBatching(directory, time);
     }
 
+    /// <summary>The writes of this client that were canceled or have timed out.</summary>
+    public UnsettledWrites Unsettled => _batching.Unsettled;
+
     /// <summary>
     /// Sends a request until a region serves the key, and returns its result. It is <c>NotHere</c> if the region has
     /// only a part of the keys. Throws a <see cref="RaftException"/> if no region serves the key within the time that
@@ -114,14 +117,9 @@ internal sealed class RegionRouter
 
     /// <summary>Sends a write to one region. The result is <c>NotHere</c> if its keys are in several.</summary>
     public ValueTask<RegionResult> WriteAsync(WriteOperation[] writes, CancellationToken cancellation) =>
-        Array.Exists(writes, static write => write.NeedsStep)
-            ? SendAsync(new TransactionStep(TransactionStepKind.Write, id: 0) { Operations = writes }, cancellation)
-            : SendAsync(
-                writes[0].Key,
-                writes,
-                static (region, all, ended) => region.WriteAsync(all, ended),
-                ReadConsistency.Linearizable,
-                cancellation);
+        Unsettled.SettleAsync(writes, cancellation) is { IsCompletedSuccessfully: false } settling
+            ? SendAfterAsync(settling, writes, cancellation)
+            : SendAsync(writes, cancellation);
 
     /// <summary>Sends a step to one region. The result is <c>NotHere</c> if its keys are in several.</summary>
     public ValueTask<RegionResult> SendAsync(TransactionStep step, CancellationToken cancellation = default) =>
@@ -229,6 +227,23 @@ internal sealed class RegionRouter
             + "region is unavailable.");
     }
 
+    private async ValueTask<RegionResult> SendAfterAsync(
+        Task settling, WriteOperation[] writes, CancellationToken cancellation)
+    {
+        await settling.ConfigureAwait(false);
+        return await SendAsync(writes, cancellation).ConfigureAwait(false);
+    }
+
+    private ValueTask<RegionResult> SendAsync(WriteOperation[] writes, CancellationToken cancellation) =>
+        Array.Exists(writes, static write => write.NeedsStep)
+            ? SendAsync(new TransactionStep(TransactionStepKind.Write, id: 0) { Operations = writes }, cancellation)
+            : SendAsync(
+                writes[0].Key,
+                writes,
+                static (region, all, ended) => region.WriteAsync(all, ended),
+                ReadConsistency.Linearizable,
+                cancellation);
+
     // A region that only delays a request reports a move to itself.
     private static bool IsCut(in KeyRange range, GroupId region, in RegionReport report) =>
         report.Move is { } move && move.Target != region && move.Chunk.Contains(range.Start.Span)
@@ -276,7 +291,18 @@ internal sealed class RegionRouter
         }
 
         await reading.WaitAsync(cancellation).ConfigureAwait(false);
-        return Find(key.Span);
+        lock (_gate)
+        {
+            // Routes are cut to the user's permissions. After a new permission, their versions are still the same.
+            var isDue = _renewedAt is not { } last || _time.GetElapsedTime(last) > _renewalDelay;
+            if (isDue && _table.Count > 0 && _table.Find(key.Span) is null)
+            {
+                _renewedAt = _time.GetTimestamp();
+                Renew();
+            }
+
+            return _table.Find(key.Span);
+        }
     }
 
     private async Task ReadRoutesAsync(ReadConsistency consistency, CancellationToken cancellation)

@@ -55,8 +55,10 @@ internal sealed class WriteCoordinator
             return result;
         }
 
+        await Router.Unsettled.SettleAsync(ranges.Writes, cancellation).ConfigureAwait(false);
         var across = new CrossRegionWrite(this, ranges.Writes, begin, cancellation).RunAsync(ranges);
-        return RequireAdmitted(await across.WaitAsync(cancellation).ConfigureAwait(false), ranges.Writes);
+        result = await WaitAsync(across, ranges.Writes, cancellation).ConfigureAwait(false);
+        return RequireAdmitted(result, ranges.Writes);
     }
 
     /// <summary>Returns a result, or throws a <see cref="RaftException"/> if the write has waited too long.</summary>
@@ -151,9 +153,9 @@ internal sealed class WriteCoordinator
             }
             else
             {
-                // A canceled write continues until it has freed its keys.
+                await Router.Unsettled.SettleAsync(writes, cancellation).ConfigureAwait(false);
                 across ??= new CrossRegionWrite(this, writes, begin, cancellation);
-                result = await across.RunAsync(parts).WaitAsync(cancellation).ConfigureAwait(false);
+                result = await WaitAsync(across.RunAsync(parts), writes, cancellation).ConfigureAwait(false);
             }
 
             if (result.Status != RegionStatus.NotHere)
@@ -162,6 +164,21 @@ internal sealed class WriteCoordinator
             }
 
             await Router.WaitAsync(writes[0].Key, begin, delay, cancellation).ConfigureAwait(false);
+        }
+    }
+
+    // A canceled write continues until it has freed its keys.
+    private async ValueTask<RegionResult> WaitAsync(
+        Task<RegionResult> across, WriteOperation[] writes, CancellationToken cancellation)
+    {
+        try
+        {
+            return await across.WaitAsync(cancellation).ConfigureAwait(false);
+        }
+        catch (OperationCanceledException)
+        {
+            Router.Unsettled.Follow(writes, across);
+            throw;
         }
     }
 

@@ -8,6 +8,9 @@ namespace Sampan.Regions.Machine.Format;
 /// <summary>The result of a command or query. Fields that do not belong to it are empty.</summary>
 internal sealed class RegionResult
 {
+    /// <summary>The value of <see cref="Failed"/> in a page that <see cref="MayOmitWrite"/>.</summary>
+    public const int SkippedIntent = 1;
+
     private const int HeaderBytes = 15, KeyFieldsBytes = 20, HasTimes = 16, HasDeadline = 32;
 
     private static readonly FoundKey[] _nothingFound = [default];
@@ -23,6 +26,11 @@ internal sealed class RegionResult
 
     /// <summary>The position of the operation that failed.</summary>
     public int Failed { get; init; }
+
+    /// <summary>
+    /// Whether a page of a scan has skipped an intent. It can then lack a write although it has a later one.
+    /// </summary>
+    public bool MayOmitWrite => Failed == SkippedIntent;
 
     /// <summary>What each operation found, what a query found, or the key whose condition failed.</summary>
     public IReadOnlyList<FoundKey> Found { get; init; } = [];

@@ -16,10 +16,17 @@ internal readonly record struct OutboxRow(
 {
     private const byte Format = 1;
 
+    // The ID of a topic is stored as two numbers with this bit, which no partition has. Each has 30 bits of the ID.
+    private const int HalfBits = 30;
+    private const int HalfMark = 1 << HalfBits;
+
+    /// <summary>The ID of the topic for which <see cref="Partition"/> was chosen; null if it is not stored.</summary>
+    public long? TopicId { get; init; }
+
     /// <summary>The key.</summary>
     public byte[] Key => OutboxKeys.Of((ulong)Position);
 
-    /// <summary>Encodes the format (1), the time (8) and the message. Partitions (4 each) are appended later.</summary>
+    /// <summary>Encodes the format (1), the time (8) and the message. Choices are appended later.</summary>
     public static byte[] Encode(long timeTicks, ReadOnlySpan<byte> message)
     {
         var writer = new ByteWriter(1 + sizeof(long) + sizeof(int) + message.Length);
@@ -37,23 +44,37 @@ internal readonly record struct OutboxRow(
         var timeTicks = reader.Natural();
         var message = OutboxMessage.TryDecode(reader.Bytes());
         int? partition = null;
+        var (high, low) = (0, 0);
         while (reader.HasMore && !reader.IsDamaged)
         {
+            high = low;
+            low = partition.GetValueOrDefault();
             partition = reader.Count(int.MaxValue);
         }
+
+        var hasTopic = high >= HalfMark && low >= HalfMark;
+        long? topicId = hasTopic ? ((long)(high - HalfMark) << HalfBits) + (low - HalfMark) : null;
 
         // After a position from the future, a partition would take later messages for duplicates.
         return OutboxKeys.PositionOf(key) is { } position && (ulong)position <= revision
             && format == Format && reader.IsComplete && message is not null
-                ? new(position, revision, timeTicks, message, partition)
+                ? new(position, revision, timeTicks, message, partition) { TopicId = topicId }
                 : null;
     }
 
-    /// <summary>Returns the operation that stores the partition of the row, unless the row has changed.</summary>
-    public WriteOperation Choose(int partition)
+    /// <summary>Encodes the choice of a partition, which is appended to the row.</summary>
+    /// <remarks>The partition comes last, so a relay that reads only the last number finds it.</remarks>
+    public static byte[] EncodeChoice(long topicId, int partition)
     {
-        var number = new byte[sizeof(int)];
-        BinaryPrimitives.WriteInt32LittleEndian(number, partition);
-        return WriteOperation.Append(Key, number).IfRevision(Revision);
+        Invariant.Holds(topicId >> (2 * HalfBits) == 0);
+        var numbers = new byte[3 * sizeof(int)];
+        BinaryPrimitives.WriteInt32LittleEndian(numbers, HalfMark + (int)(topicId >> HalfBits));
+        BinaryPrimitives.WriteInt32LittleEndian(numbers.AsSpan(sizeof(int)), HalfMark + (int)(topicId % HalfMark));
+        BinaryPrimitives.WriteInt32LittleEndian(numbers.AsSpan(2 * sizeof(int)), partition);
+        return numbers;
     }
+
+    /// <summary>Returns the operation that stores the topic's ID and a partition, unless the row has changed.</summary>
+    public WriteOperation Choose(int partition) =>
+        WriteOperation.Append(Key, EncodeChoice(TopicId.GetValueOrDefault(), partition)).IfRevision(Revision);
 }

@@ -44,6 +44,9 @@ internal sealed class RegionView : IDividedAnswer
     /// <summary>The intents for which the query must wait if it meets their keys.</summary>
     public IReadOnlyList<TransactionRow> Intents { get; init; } = [];
 
+    /// <summary>The intents for which the query does not wait, because they were stored after it began.</summary>
+    public IReadOnlyList<TransactionRow> LaterIntents { get; init; } = [];
+
     /// <inheritdoc cref="RegionState.LastRow"/>
     public ulong LastRow { get; init; }
 
@@ -255,6 +258,7 @@ internal sealed class RegionView : IDividedAnswer
         {
             Status = RegionStatus.Done,
             Revision = Report.Revision,
+            Failed = LaterIntents.Any(intent => intent.Meets(page)) ? RegionResult.SkippedIntent : 0,
             Found = found,
             Next = rest ?? next,
         };

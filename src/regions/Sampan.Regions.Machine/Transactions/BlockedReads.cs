@@ -21,6 +21,10 @@ internal static class BlockedReads
         return RequestFormat.EncodeQuery([RegionFormat.Version, (byte)RegionQueryKind.Repeat], body.Written);
     }
 
+    /// <summary>Returns the intents that change a key and were stored after the row with a number.</summary>
+    public static List<TransactionRow> FindLater(TransactionTable table, ulong lastRow) =>
+        [.. table.All.Where(row => row.IsChange && row.Number > lastRow)];
+
     /// <summary>Returns the intents that can concern a query.</summary>
     public static List<TransactionRow> Find(
         TransactionTable table, ReadOnlyMemory<byte> query, ulong lastRow, long timeTicks)

@@ -140,6 +140,7 @@ internal sealed class RegionStore : IDisposable
         host.Questions.Answer(Question.LastEntry, host.Replicas.DescribeLastEntry);
         host.Questions.AnswerLater(Question.WholeLog, reader => host.Replicas.ApplyWholeLogAsync(new(reader.UInt64())));
         host.Questions.AnswerLater(Question.RegionHash, Comparison.AnswerAsync);
+        host.Questions.AnswerLater(Question.Outvoted, Comparison.AcceptVerdictAsync);
         host.Questions.AnswerLater(Question.Freeze, _ => Points?.AnswerAsync() ?? Task.FromResult<byte[]>([0]));
     }
 

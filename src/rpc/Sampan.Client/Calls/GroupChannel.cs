@@ -153,10 +153,12 @@ internal sealed partial class GroupChannel : IGroupChannel
     }
 
     /// <summary>Reads the state on one store as a backup file, in parts.</summary>
-    public IAsyncEnumerable<ReadOnlyMemory<byte>> ReadBackupAsync(bool hasMessages, CancellationToken cancellation) =>
-        ReadPartsAsync(
-            (client, options) => client.Save(new SaveRequest { Group = _group, Messages = hasMessages }, options),
-            cancellation);
+    public IAsyncEnumerable<ReadOnlyMemory<byte>> ReadBackupAsync(
+        bool hasMessages, bool isLocal, CancellationToken cancellation)
+    {
+        var request = new SaveRequest { Group = _group, Messages = hasMessages, IsLocal = isLocal };
+        return ReadPartsAsync((client, options) => client.Save(request, options), cancellation);
+    }
 
     /// <summary>Reads the keys with a prefix from one point in time, in parts.</summary>
     public IAsyncEnumerable<ReadOnlyMemory<byte>> ExportAsync(Bytes prefix, CancellationToken cancellation)

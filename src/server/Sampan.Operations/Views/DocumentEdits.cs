@@ -68,8 +68,8 @@ internal static class DocumentEdits
     private static async Task<string> ChangeRolloutAsync(ViewRequest request)
     {
         var rollout = FindRollout(request) ?? throw new ViewException("Enter a percentage or a label.");
-        var release = await PublisherOf(request).ChangeRolloutAsync(rollout, request.Cancellation);
-        return $"Release {release} of {DocumentViews.NameOf(request)} is for {rollout}.";
+        var changed = await PublisherOf(request).ChangeRolloutAsync(_ => rollout, request.Cancellation);
+        return $"Release {changed.Release} of {DocumentViews.NameOf(request)} is for {rollout}.";
     }
 
     private static async Task<string> PromoteAsync(ViewRequest request)

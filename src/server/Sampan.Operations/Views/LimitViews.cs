@@ -47,5 +47,6 @@ internal static class LimitViews
         ["used"] = quota.Used + quota.Partitions.Sum(one => one.Used),
         ["demand"] = quota.Demands.Count > 0 ? quota.Demands.Sum() : null,
         ["partitions"] = quota.Partitions.Count,
+        ["hasMore"] = quota.Overflow is not null,
     };
 }

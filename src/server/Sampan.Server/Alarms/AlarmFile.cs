@@ -19,14 +19,14 @@ internal sealed class AlarmFile
     private const int BytesMax = 1024 * 1024;
 
     private readonly string _path;
-    private readonly ReceiverList[] _receivers;
+    private readonly WatchedRoots _roots;
     private readonly ILogger _logger;
     private string _seen = string.Empty;
     private bool _isWrong;
 
-    /// <summary>Creates it for a file and the receivers that it changes.</summary>
-    public AlarmFile(string path, ReceiverList[] receivers, ILogger logger) =>
-        (_path, _receivers, _logger) = (path, receivers, logger);
+    /// <summary>Creates it for a file and the roots whose receivers it changes.</summary>
+    public AlarmFile(string path, WatchedRoots roots, ILogger logger) =>
+        (_path, _roots, _logger) = (path, roots, logger);
 
     /// <summary>Reads the file at the start. Throws a <see cref="ServerFailedException"/> if it is wrong.</summary>
     public void Open()
@@ -101,7 +101,7 @@ internal sealed class AlarmFile
         try
         {
             var found = ReceiverFile.Parse(text);
-            Array.ForEach(_receivers, list => list.Use(found));
+            _roots.Use(found);
             Log.AlarmFileUsed(_logger, string.Join(", ", found.Keys.Prepend("log")));
             return null;
         }

@@ -1,4 +1,5 @@
 using Sampan.Composition;
+using Sampan.Etcd.Machine;
 using Sampan.Etcd.Machine.Watches;
 using Sampan.Receivers;
 using Sampan.Server.Discovery;
@@ -15,10 +16,12 @@ namespace Sampan.Server.Alarms;
 internal sealed class AlarmPart : ServerPart, IAsyncDisposable
 {
     // The first root is the default, which also has the alarms about the cluster itself.
-    private readonly RootAlarms[] _roots;
+    private readonly WatchedRoots _roots;
+    private readonly ServiceRoots? _services;
     private readonly UnwatchedRoots _unwatched;
     private readonly AlarmFile? _file;
     private readonly MemberCore _member;
+    private readonly long _startTimestamp;
 
     /// <summary>Creates it for the groups of a store, which can be built later.</summary>
     public AlarmPart(MemberCore member)
@@ -26,17 +29,25 @@ internal sealed class AlarmPart : ServerPart, IAsyncDisposable
         (_member, var options, var time) = (member, member.Options, member.Time);
         var requestTimeout = member.Services.RequestTimeout;
         var logger = member.Logs.CreateLogger("Sampan.Alarms");
-        string[] roots = [.. options.MoreAlarmRoots.Prepend(StoreRegistry.Root).Distinct(StringComparer.Ordinal)];
-        _roots = Array.ConvertAll(
-            roots, root => new RootAlarms(root, OriginOf(options), member.Host, requestTimeout, logger, time));
-        _unwatched = new UnwatchedRoots(roots, logger);
-        var receivers = Array.ConvertAll(_roots, root => root.Receivers);
-        _file = options.AlarmFilePath.Length > 0 ? new AlarmFile(options.AlarmFilePath, receivers, logger) : null;
-        Changes = new RevisionObservers([_unwatched, .. _roots.Select(root => root.Changes)]);
+        _startTimestamp = time.GetTimestamp();
+        _roots = new WatchedRoots(
+            root => new RootAlarms(root, OriginOf(options), member.Host, requestTimeout, logger, time));
+        var listed = options.MoreAlarmRoots ?? [];
+        foreach (var root in listed.Prepend(StoreRegistry.Root).Distinct(StringComparer.Ordinal))
+        {
+            _roots.Add(root);
+        }
+
+        _services = options.MoreAlarmRoots is null ? new ServiceRoots(_roots, member.Host) : null;
+        _unwatched = new UnwatchedRoots(_roots, _services, logger);
+        _file = options.AlarmFilePath.Length > 0 ? new AlarmFile(options.AlarmFilePath, _roots, logger) : null;
+        Changes = _services is null
+            ? new RevisionObservers(_unwatched, _roots)
+            : new RevisionObservers(_unwatched, _roots, _services);
     }
 
     /// <summary>Reads etcd keys on this member.</summary>
-    public StoreAlarms Keys => _roots[0].Store;
+    public StoreAlarms Keys => _roots.All[0].Store;
 
     /// <summary>Must get all changes of etcd's group.</summary>
     public IRevisionObserver Changes { get; }
@@ -48,15 +59,24 @@ internal sealed class AlarmPart : ServerPart, IAsyncDisposable
     public override IEnumerable<StoreJob> DeclareJobs()
     {
         var (host, queue, health) = (_member.Host, _member.Queue, _member.Cluster);
-        yield return _roots[0].DeclareJob(host, () =>
+        yield return _roots.All[0].DeclareJob(host, () =>
         [
             new ProblemAlarms(health.Problems, health.IsUnreported, host.Time), new DeadLetterChecks(queue),
-            new BackupChecks(Keys.ReadAsync, host.Time) { FirstWithin = _member.Options.FirstBackupWithin },
+            new BackupChecks(Keys.ReadAsync, host.Time)
+            {
+                FirstWithin = _member.Options.FirstBackupWithin ?? TimeSpan.Zero,
+                ExpectedFor = FindTimeOfExpectedBackups,
+            },
             new LossChecks(() => queue.Regions.Replicas.State, Keys.ReadAsync),
         ]);
-        foreach (var root in _roots[1..])
+        foreach (var root in _roots.All.Skip(1))
         {
             yield return root.DeclareJob(host, () => []);
+        }
+
+        if (_services is not null)
+        {
+            yield return _services.DeclareJob();
         }
 
         if (_file is not null)
@@ -70,13 +90,7 @@ internal sealed class AlarmPart : ServerPart, IAsyncDisposable
         [.. _unwatched.FindProblems(_member.Options.Name), .. _file?.FindProblems(_member.Options.Name) ?? []];
 
     /// <inheritdoc/>
-    public async ValueTask DisposeAsync()
-    {
-        foreach (var root in _roots)
-        {
-            await root.DisposeAsync().ConfigureAwait(false);
-        }
-    }
+    public ValueTask DisposeAsync() => _roots.DisposeAsync();
 
     private static AlarmOrigin OriginOf(ServerOptions options)
     {
@@ -87,5 +101,14 @@ internal sealed class AlarmPart : ServerPart, IAsyncDisposable
                 AlarmOrigin.OptionsOf(url),
                 options.HasPage ? $"{url.Scheme}://{url.Authority}/ui/" : string.Empty)
             : new AlarmOrigin(name, Options: string.Empty);
+    }
+
+    // A single member is often a developer's.
+    private TimeSpan? FindTimeOfExpectedBackups()
+    {
+        var hasSeveralMembers = _member.Host.StatusOf(EtcdGroup.Id) is { Configuration.Members.Length: > 1 };
+        return hasSeveralMembers && _member.Options.FirstBackupWithin is null
+            ? _member.Time.GetElapsedTime(_startTimestamp)
+            : null;
     }
 }

@@ -18,7 +18,7 @@ internal sealed class ProblemAlarms(ProblemList problems, Func<string, bool> isU
 
     private static readonly Rule[] _rules =
     [
-        new("cluster.members", ["member_down", "member_failed", "users_unusable", AlarmFile.Unusable])
+        new("cluster.members", ["member_down", "member_failed", "users_unusable", "peer_port_open", AlarmFile.Unusable])
         {
             Delay = _delay,
         },
@@ -30,6 +30,7 @@ internal sealed class ProblemAlarms(ProblemList problems, Func<string, bool> isU
             Delay = _delay,
         },
         new("cluster.outbox", ["outbox_blocked"]) { Delay = _delay },
+        new("cluster.retention", ["messages_overdue"]) { Delay = _delay },
         new("cluster.space", ["quota", "etcd_alarm"]) { Item = "quota" },
         new("cluster.limits", ["limit"]) { Delay = _delay },
         new("cluster.clock", ["clock", "clock_jumped", "expiry_paused"]) { Delay = _delay },

@@ -28,6 +28,7 @@ internal sealed class RootAlarms : IAsyncDisposable
         TimeProvider time)
     {
         (_keys, _time) = (new AlarmKeys(root), time);
+        Root = root;
 
         // Two roots can have alarms with the same name.
         if (root is not StoreRegistry.Root)
@@ -43,6 +44,9 @@ internal sealed class RootAlarms : IAsyncDisposable
         _services = new ServiceChecks(_keys, _lost);
         Changes = new RevisionObservers(Store, registry, _services);
     }
+
+    /// <summary>The beginning of the keys.</summary>
+    public string Root { get; }
 
     /// <summary>The receivers.</summary>
     public ReceiverList Receivers { get; }

@@ -9,10 +9,13 @@ using Sampan.Server.Options;
 namespace Sampan.Server.Alarms;
 
 /// <summary>
-/// Notices services and alarms under a root whose alarms this member does not send. It never sends them unasked: the
-/// keys may belong to other software, and their values would reach a chat.
+/// Notices services and alarms under a root whose alarms this member does not send. Keys that only look like alarms add
+/// no root: they may belong to other software, and their values would reach a chat.
 /// </summary>
-internal sealed class UnwatchedRoots(string[] watched, ILogger logger) : IRevisionObserver
+/// <param name="watched">The roots whose alarms the member sends.</param>
+/// <param name="services">Adds the roots that have services; null if the setting lists the roots.</param>
+/// <param name="logger">The log.</param>
+internal sealed class UnwatchedRoots(WatchedRoots watched, ServiceRoots? services, ILogger logger) : IRevisionObserver
 {
     private const int KeysMax = 100, KeyBytesMax = 1024;
 
@@ -41,12 +44,12 @@ internal sealed class UnwatchedRoots(string[] watched, ILogger logger) : IRevisi
     /// <summary>Returns the problems. They contain no keys, so only the log names the roots. Any thread.</summary>
     public IEnumerable<Problem> FindProblems(string member)
     {
-        if (!_found.IsEmpty)
+        if (_found.Values.Any(root => !watched.Contains(root)))
         {
             yield return new(
                 "root_unwatched", Severity.Note, "alarms",
                 $"Applications use a root whose alarms member {member} does not send. Its log names the root.",
-                $"Add the root to the setting {AlarmRoots.Name} of all members.");
+                $"List all your roots in the setting {AlarmRoots.Name} of all members.");
         }
     }
 
@@ -58,9 +61,14 @@ internal sealed class UnwatchedRoots(string[] watched, ILogger logger) : IRevisi
             return;
         }
 
+        var serviceRoot = ServiceRoots.RootOf(version);
+        if (serviceRoot is not null && services?.TryAdd(serviceRoot) == true)
+        {
+            return;
+        }
+
         var parts = key.Split('/');
-        var isOfPackages = parts is [_, _, .., "alarms", _, _]
-            || (parts is [_, _, .., "services", _, _] && version.Value.Span.StartsWith("{\"uris\":"u8));
+        var isOfPackages = serviceRoot is not null || parts is [_, _, .., "alarms", _, _];
         if (!isOfPackages || _found.Count == KeysMax)
         {
             return;
@@ -68,8 +76,8 @@ internal sealed class UnwatchedRoots(string[] watched, ILogger logger) : IRevisi
 
         // A saga or a scheduler can be named "alarms".
         var root = string.Join('/', parts[..^3]);
-        var isWatched = watched.Contains(root, StringComparer.Ordinal)
-            || (parts[^3] is "alarms" && watched.Any(one => key.StartsWith($"{one}/", StringComparison.Ordinal)));
+        var isBelowWatched = watched.All.Any(one => key.StartsWith($"{one.Root}/", StringComparison.Ordinal));
+        var isWatched = watched.Contains(root) || (serviceRoot is null && isBelowWatched);
         if (!isWatched && _found.TryAdd(key, root) && _logged.Count < KeysMax && _logged.Add(root))
         {
             Log.RootUnwatched(logger, PlainText.Name(root));

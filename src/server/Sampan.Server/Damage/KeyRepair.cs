@@ -42,7 +42,8 @@ internal sealed class KeyRepair(MemberCore member)
         [
             .. from status in member.Host.Statuses
                where RegionNumber.Of(status.Group) is > 0 and var region && !RegionNumber.IsQueue(region)
-               let mayBeDamaged = isDamaged && intact?.Contains(status.Group) != true
+               let isRejected = _database.FindRejection(status.Group) is not null
+               let mayBeDamaged = isRejected || (isDamaged && intact?.Contains(status.Group) != true)
                where mayBeDamaged || status.Failure is not null || status.Leader == ReplicaId.None
                select new KeyCopy(status.Group, status.LastIndex, mayBeDamaged),
         ];

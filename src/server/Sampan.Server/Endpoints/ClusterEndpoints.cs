@@ -16,8 +16,11 @@ internal sealed class ClusterEndpoints(ClusterWatch cluster, RegionStore regions
     /// <summary>A random number that tells this process from a copy of its member.</summary>
     public ulong Process { get; init; }
 
+    /// <summary>Whether the member has the setting <c>alarm-file</c>.</summary>
+    public bool HasAlarmFile { get; init; }
+
     /// <summary>Returns the margins of the parts and the list of problems as JSON.</summary>
-    public async Task<string> ReadProblemsAsync(CancellationToken cancellation)
+    public async Task<string> ReadProblemsAsync(HiddenNames? hidden, CancellationToken cancellation)
     {
         var health = await cluster.Survey.ReadAsync(cancellation).ConfigureAwait(false);
         var parts = PartMargin.Of(health).Select(margin => new JsonObject
@@ -27,7 +30,7 @@ internal sealed class ClusterEndpoints(ClusterWatch cluster, RegionStore regions
             ["survives"] = margin.Survives,
         });
         var problems = cluster.UpdateProblems(health);
-        var items = problems.Select(problem => new JsonObject
+        var items = problems.Select(problem => hidden?.Of(problem) ?? problem).Select(problem => new JsonObject
         {
             ["code"] = problem.Code,
             ["severity"] = problem.SeverityName,
@@ -43,6 +46,7 @@ internal sealed class ClusterEndpoints(ClusterWatch cluster, RegionStore regions
             ["problems"] = new JsonArray([.. items]),
             ["parts"] = new JsonArray([.. parts]),
             ["process"] = $"{Process:x}",
+            ["hasAlarmFile"] = HasAlarmFile,
         }.ToJsonString();
     }
 

@@ -2,6 +2,7 @@ using System.Text;
 using System.Text.Json;
 using Microsoft.AspNetCore.Http;
 using Sampan.Etcd;
+using Sampan.Grpc;
 
 namespace Sampan.Server.Endpoints;
 
@@ -31,7 +32,9 @@ internal sealed class HttpEndpoints
     }
 
     /// <summary>Answers a request that is not a call of a method.</summary>
-    public Task AnswerAsync(HttpContext http)
+    /// <param name="http">The request.</param>
+    /// <param name="rights">Decides who sees names; null for a port at which every caller does.</param>
+    public Task AnswerAsync(HttpContext http, NameRights? rights)
     {
         var path = http.Request.Path.Value ?? string.Empty;
         var isCheck = _checks.Has(path);
@@ -51,24 +54,27 @@ internal sealed class HttpEndpoints
         return path switch
         {
             "/health" => AnswerHealthAsync(http),
-            "/metrics" => AnswerMetricsAsync(http),
-            "/problems" => AnswerProblemsAsync(http),
+            "/metrics" => AnswerMetricsAsync(http, rights),
+            "/problems" => AnswerProblemsAsync(http, rights),
             "/safe-to-stop" => AnswerStopAsync(http),
             "/version" => WriteAsync(http, StatusCodes.Status200OK, "application/json", _versionText),
             _ => AnswerChecksAsync(http, path),
         };
     }
 
-    private async Task AnswerMetricsAsync(HttpContext http)
+    private async Task AnswerMetricsAsync(HttpContext http, NameRights? rights)
     {
-        var text = await _metrics.WriteAsync(http.RequestAborted).ConfigureAwait(false);
-        await WriteAsync(http, StatusCodes.Status200OK, "text/plain; version=0.0.4; charset=utf-8", text)
+        var hidden = rights is null ? null : await rights.FindHiddenAsync(http).ConfigureAwait(false);
+        var text = new MetricsText { HideName = hidden is null ? null : hidden.Of };
+        await _metrics.WriteAsync(text, http.RequestAborted).ConfigureAwait(false);
+        await WriteAsync(http, StatusCodes.Status200OK, "text/plain; version=0.0.4; charset=utf-8", text.ToString())
             .ConfigureAwait(false);
     }
 
-    private async Task AnswerProblemsAsync(HttpContext http)
+    private async Task AnswerProblemsAsync(HttpContext http, NameRights? rights)
     {
-        var json = await _cluster.ReadProblemsAsync(http.RequestAborted).ConfigureAwait(false);
+        var hidden = rights is null ? null : await rights.FindHiddenAsync(http).ConfigureAwait(false);
+        var json = await _cluster.ReadProblemsAsync(hidden, http.RequestAborted).ConfigureAwait(false);
         await WriteAsync(http, StatusCodes.Status200OK, "application/json", json).ConfigureAwait(false);
     }
 

@@ -1,6 +1,7 @@
 using Sampan.Model;
 using Sampan.Placement.Schedulers;
 using Sampan.Regions.Health;
+using Sampan.Server.Users;
 
 namespace Sampan.Server.Health;
 
@@ -22,6 +23,7 @@ internal sealed class ClusterProblems(ClusterHealth health, Func<ulong, string> 
                 MayPass = isConnected(member.Store),
             }),
         .. health.Reports.Values.SelectMany(report => report.Problems)
+            .Where(problem => !OpenPeerPort.IsOnlyAFact(problem))
             .Where(problem => health.HasMajority || problem.Code is not "job_failing"),
         .. FindOfVersions(),
     ];

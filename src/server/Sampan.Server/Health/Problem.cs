@@ -2,6 +2,7 @@ namespace Sampan.Server.Health;
 
 /// <summary>
 /// Something that an administrator must know. Clients read problems without a login, so they contain no keys or values.
+/// With users, such clients get a text only if <see cref="Endpoints.HiddenNames"/> knows that its code has no names.
 /// </summary>
 /// <param name="Code">The kind of the problem. Scripts and alert rules rely on it.</param>
 /// <param name="Severity">How urgent it is.</param>

@@ -1,18 +1,14 @@
-using System.Text;
 using Sampan.Base;
 using Sampan.Composition;
 using Sampan.Etcd.Users;
 using Sampan.Placement;
-using Sampan.Regions;
-using Sampan.Server.KeyValues;
 
 namespace Sampan.Server.Health;
 
 /// <summary>Finds permissions that probably include more than their administrator intended. Any thread.</summary>
-internal sealed class RoleProblems(StoreHost host, UserDirectory users, RegionStore regions)
+internal sealed class RoleProblems(StoreHost host, UserDirectory users)
 {
     private static readonly KeyRange _all = KeyRange.Prefix("/sampan/"u8.ToArray());
-    private static readonly KeyRange _keyValues = KeyRange.Prefix(Encoding.UTF8.GetBytes(KeyRights.Prefix));
 
     /// <summary>Returns the problems. They name no user or role, because clients read them without a login.</summary>
     public IEnumerable<Problem> Find()
@@ -27,16 +23,6 @@ internal sealed class RoleProblems(StoreHost host, UserDirectory users, RegionSt
                 + "key-value store and all messages.",
                 "Find the role with `etcdctl role list` and `etcdctl role get NAME`, and grant only the prefixes that "
                 + "it needs, such as /sampan/alarms/.");
-        }
-
-        if (users.Current is { IsEnabled: true } current
-            && current.Users.Values.Any(user => !user.IsRoot && !user.Reads.Covers(_keyValues))
-            && regions.HasBoundary)
-        {
-            yield return new(
-                "boundaries_readable", Severity.Note, "users",
-                "All users can read the keys at which regions begin, because clients need them to route requests.",
-                "Keep secrets in the values of the key-value store, and not in its keys.");
         }
     }
 }

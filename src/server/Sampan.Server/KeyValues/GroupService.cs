@@ -27,11 +27,8 @@ internal sealed class GroupService(
             GroupsReflection.Descriptor.Services[0], rights.RequireUserAsync)
         .Unary<ProposeRequest, ProposeResponse>("Propose", (request, call) => AnswerAsync(
             request.Group, call, group => ProposeAsync(group, request, call)))
-        .Unary<ReadRequest, ReadResponse>("Read", (request, call) => AnswerAsync(request.Group, call, group =>
-        {
-            rights.Check(call, group, request.Query.Memory, isCommand: false);
-            return requests.ReadAsync(request, call.Cancellation);
-        }))
+        .Unary<ReadRequest, ReadResponse>("Read", (request, call) => AnswerAsync(
+            request.Group, call, group => ReadAsync(group, request, call)))
         .Streaming<BatchRequest, BatchResponse>("Batch", BatchAsync)
         .Streaming<ExportRequest, SaveResponse>("Export", ExportAsync)
         .Unary<AddressesRequest, AddressesResponse>("Addresses", (_, call) => AnswerAsync(
@@ -91,13 +88,16 @@ internal sealed class GroupService(
         }
     }
 
-    private static BatchResponse Encrypt(BatchResponse response, BatchRequest request, SessionCipher? cipher)
+    private static BatchResponse Protect(
+        BatchResponse response, BatchRequest request, AuthUser? user, SessionCipher? cipher)
     {
         foreach (var answer in response.Answers)
         {
-            if (cipher is not null && request.Items[answer.Item] is { IsQuery: false } command)
+            var item = request.Items[answer.Item];
+            answer.Result = KeyRights.Cut(user, item.Group, item.Request, answer.Result);
+            if (cipher is not null && !item.IsQuery)
             {
-                answer.Result = cipher.Encrypt(command.Group, answer.Result);
+                answer.Result = cipher.Encrypt(item.Group, answer.Result);
             }
         }
 
@@ -120,7 +120,16 @@ internal sealed class GroupService(
         request.Command = cipher?.Decrypt(request.Group, request.Command) ?? request.Command;
         Receive(call, user, group, request.Command.Memory);
         var response = await requests.ProposeAsync(request, call.Cancellation).ConfigureAwait(false);
+        response.Result = KeyRights.Cut(user, request.Group, request.Command, response.Result);
         response.Result = cipher?.Encrypt(request.Group, response.Result) ?? response.Result;
+        return response;
+    }
+
+    private async Task<ReadResponse> ReadAsync(GroupId group, ReadRequest request, GrpcCall call)
+    {
+        var user = rights.Check(call, group, request.Query.Memory, isCommand: false);
+        var response = await requests.ReadAsync(request, call.Cancellation).ConfigureAwait(false);
+        response.Answer = KeyRights.Cut(user, request.Group, request.Query, response.Answer);
         return response;
     }
 
@@ -176,7 +185,7 @@ internal sealed class GroupService(
                 request,
                 item => rights.AuditDenial(
                     call, user, rights.ObjectionTo(user, new(item.Group), item.Request.Memory, !item.IsQuery)),
-                (response, isLast) => SendAsync(responses, Encrypt(response, request, cipher), isLast),
+                (response, isLast) => SendAsync(responses, Protect(response, request, user, cipher), isLast),
                 call.Cancellation).ConfigureAwait(false);
         }
         catch (RaftException exception)

@@ -1,3 +1,4 @@
+using Google.Protobuf;
 using Sampan.Base;
 using Sampan.Etcd.Machine.Users;
 using Sampan.Etcd.Users;
@@ -40,6 +41,12 @@ internal sealed class KeyRights(GrpcUsers users, TimeProvider time)
     /// <summary>Returns the user of a checked call; null if the caller may do everything.</summary>
     public static AuthUser? LimitedUserOf(GrpcCall call) =>
         call.Caller is AuthUser { IsRoot: false } user ? user : null;
+
+    /// <summary>Returns the answer to a request as a user of <see cref="LimitedUserOf"/> may see it.</summary>
+    public static ByteString Cut(AuthUser? user, ulong group, ByteString request, ByteString answer) => user is null
+        ? answer
+        : UnsafeByteOperations.UnsafeWrap(
+            new VisibleKeys(ListPermitted(user)).Cut(new GroupId(group), request.Memory, answer.Memory));
 
     /// <summary>The <see cref="CallerCheck"/> of methods that need a user.</summary>
     public async ValueTask<object?> RequireUserAsync(GrpcCall call) =>
@@ -102,9 +109,11 @@ internal sealed class KeyRights(GrpcUsers users, TimeProvider time)
             return $"{NeedsRoot}, because the keys below {OutboxKeys.Prefix} are the messages of writes";
         }
 
-        return (wanted.IsWrite ? user.Writes : user.Reads).Covers(InEtcd(wanted.Keys))
+        // The record of a sequence has the permissions of that sequence.
+        var keys = SequenceKeys.SequenceOf(wanted.Keys) ?? wanted.Keys;
+        return (wanted.IsWrite ? user.Writes : user.Reads).Covers(InEtcd(keys))
             ? null
-            : $"permission denied: the user may not {(wanted.IsWrite ? "write" : "read")} {Explain(wanted.Keys)}";
+            : $"permission denied: the user may not {(wanted.IsWrite ? "write" : "read")} {Explain(keys)}";
     }
 
     private static string? ObjectionToTopics(AuthUser user, ReadOnlyMemory<byte> request) =>
@@ -120,6 +129,20 @@ internal sealed class KeyRights(GrpcUsers users, TimeProvider time)
         return !keys.IsUnbounded && keys.End.Span is [.. var key, 0] && key.SequenceEqual(keys.Start.Span)
             ? $"the key \"{start}\"; its role needs the permission for {Prefix}{start}"
             : $"all keys from \"{start}\" {end}; its role needs the permission for them behind {Prefix}";
+    }
+
+    private static IEnumerable<KeyRange> ListPermitted(AuthUser user)
+    {
+        var all = KeyRange.Prefix(_prefix);
+        foreach (var range in user.Reads.Ranges.Concat(user.Writes.Ranges))
+        {
+            if (range.IsBeforeEnd(_prefix) && all.IsBeforeEnd(range.Start.Span))
+            {
+                var start = all.Contains(range.Start.Span) ? range.Start[_prefix.Length..] : default;
+                var endsWithin = !range.IsUnbounded && all.Contains(range.End.Span);
+                yield return endsWithin ? KeyRange.Between(start, range.End[_prefix.Length..]) : KeyRange.From(start);
+            }
+        }
     }
 
     private static KeyRange InEtcd(in KeyRange keys)

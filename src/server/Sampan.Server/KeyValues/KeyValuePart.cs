@@ -118,7 +118,8 @@ internal sealed class KeyValuePart(MemberCore member, EtcdPart etcd, QueuePart m
         {
             yield return new(
                 "keys_differ", Severity.Critical, name, $"Member {name} has found that {difference}.",
-                "Stop the member that differs from the majority, move its folder regions away, and start it again.");
+                "A member that differs from the majority repairs itself. Without a majority, stop the wrong member, "
+                + "move its folder regions away, and start it again.");
         }
 
         if (Store.Points?.Warning is { } consequence)

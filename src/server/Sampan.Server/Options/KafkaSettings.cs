@@ -105,7 +105,7 @@ internal static class KafkaSettings
             ? time
             : throw settings.Wrong(SessionTimeout, "a time such as 45s, from 3s to 30m");
 
-    /// <summary>Returns the retention of groups. The lower limit also refuses 6M, which can mean months.</summary>
+    /// <summary>Returns the retention of groups.</summary>
     internal static TimeSpan ReadGroupRetention(Settings settings) =>
         Quantities.ParseDuration(settings[GroupRetention]) is { TotalHours: >= 1, TotalDays: <= 36_500 } time
             ? time

@@ -137,8 +137,14 @@ internal sealed record ServerOptions
     /// <summary>The maximum number of operations in a transaction.</summary>
     public required int TxnOperationsMax { get; init; }
 
-    /// <summary>How long the token of a user is valid; null: until the password changes.</summary>
+    /// <summary>How long the token of a user is valid after the login; null: no limit.</summary>
     public TimeSpan? TokenLifetime { get; init; }
+
+    /// <summary>
+    /// How long a token is valid after its last use; null: no limit. etcd's limit is five minutes, so its clients that
+    /// never log in again keep working.
+    /// </summary>
+    public TimeSpan? TokenIdleLimit { get; init; }
 
     /// <summary>The keys of JSON Web Tokens; null: users get tokens of this cluster only.</summary>
     internal JwtSettings? Jwt { get; init; }
@@ -170,11 +176,11 @@ internal sealed record ServerOptions
     /// <summary>The folder with the passwords and rights of users; empty: none.</summary>
     internal string UsersPath { get; init; } = string.Empty;
 
-    /// <summary>The time within which the first backup must succeed; zero: none is expected.</summary>
-    internal TimeSpan FirstBackupWithin { get; init; }
+    /// <summary>The time within which the first backup must succeed; zero: none is expected; null: not set.</summary>
+    internal TimeSpan? FirstBackupWithin { get; init; }
 
-    /// <summary>The roots whose alarms are sent in addition to those of the default root.</summary>
-    internal IReadOnlyList<string> MoreAlarmRoots { get; init; } = [];
+    /// <summary>The roots whose alarms are sent besides those of the default root; null: all with services.</summary>
+    internal IReadOnlyList<string>? MoreAlarmRoots { get; init; }
 
     /// <summary>The name of the cluster in alarm messages; empty: its ID.</summary>
     public string ClusterName { get; init; } = string.Empty;
@@ -201,6 +207,9 @@ internal sealed record ServerOptions
 
     /// <summary>TLS for connections between members; null: none.</summary>
     internal TlsSettings? PeerTls { get; init; }
+
+    /// <inheritdoc cref="TlsReader.IsPeerPortUndecided"/>
+    internal bool IsPeerPortUndecided { get; init; }
 
     /// <summary>How long self-signed certificates are valid.</summary>
     internal int SelfSignedYears { get; init; } = 1;
@@ -259,7 +268,9 @@ internal sealed record ServerOptions
             ConsulEndpoint = ConsulAddress.Read(settings, clientUrls),
             ClientTls = tls.Clients(clientUrls),
             AreCertificatesUsers = reader.Switch("client-cert-auth"),
-            PeerTls = tls.Peers(reader.Urls("listen-peer-urls"), hasMembers ? [self] : members, self),
+            PeerTls = tls.Peers(
+                reader.Urls("listen-peer-urls"), hasMembers ? [self] : members, self, hasPeers: members.Count > 1),
+            IsPeerPortUndecided = tls.IsPeerPortUndecided(peers),
             SelfSignedYears = tls.SelfSignedYears,
             ClientUrls = ClientUrlsOf(settings, reader, members.Count),
             PeerEndpoint = peers[0],
@@ -281,13 +292,16 @@ internal sealed record ServerOptions
             HasPage = reader.Switch("enable-ui"),
             AlarmFilePath = settings["alarm-file"],
             UsersPath = settings["users-dir"],
-            FirstBackupWithin = reader.Duration("first-backup-within", TimeSpan.FromMinutes(1)),
-            MoreAlarmRoots = AlarmRoots.Read(settings, reader),
+            FirstBackupWithin = settings.IsGiven("first-backup-within")
+                ? reader.Duration("first-backup-within", TimeSpan.FromMinutes(1))
+                : null,
+            MoreAlarmRoots = settings.IsGiven(AlarmRoots.Name) ? AlarmRoots.Read(settings, reader) : null,
             ClusterName = ClusterNameOf(settings),
             WatchProgressInterval = WatchProgressOf(settings, reader),
             TokenLifetime = reader.Seconds("auth-token-ttl", 0, int.MaxValue) is > 0 and var seconds
                 ? TimeSpan.FromSeconds(seconds)
                 : null,
+            TokenIdleLimit = settings.IsGiven("auth-token-ttl") ? null : TimeSpan.FromHours(1),
             FileCheckInterval = reader.Duration("file-check-time", TimeSpan.FromSeconds(10)),
             HashInterval = reader.Duration(CurrentName(settings, "corrupt-check-time"), TimeSpan.FromSeconds(10))
                 is var hashes && hashes > TimeSpan.Zero ? hashes : null,

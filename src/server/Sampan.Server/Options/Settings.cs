@@ -194,13 +194,13 @@ internal sealed class Settings
         },
         new()
         {
-            Name = "first-backup-within", Default = "0",
-            Help = "Raise an alarm if no `backup save --alarm-after` has succeeded after this time; 0 for no alarm.",
+            Name = "first-backup-within", Default = "",
+            Help = "Alarm if no `backup save --alarm-after` succeeds in time; 0: none; not set: 26h for a cluster.",
         },
         new()
         {
             Name = AlarmRoots.Name, Default = "",
-            Help = "Key prefixes besides /sampan whose alarms are sent, for applications that set another Root.",
+            Help = "Key prefixes besides /sampan whose alarms are sent; not set: every Root that has services.",
         },
         new()
         {
@@ -225,7 +225,7 @@ internal sealed class Settings
         new()
         {
             Name = "auth-token-ttl", Default = "0",
-            Help = "Seconds for which a simple token is valid; 0: until the password changes.",
+            Help = "Seconds for which a simple token is valid; 0: no limit; not set: until it is unused for an hour.",
         },
         new()
         {

@@ -18,10 +18,10 @@ internal static class TlsFlags
         Text("peer-key-file", "Private key of peer-cert-file, PEM."),
         Text("peer-client-cert-file", "Certificate for connecting to members; peer-cert-file by default."),
         Text("peer-client-key-file", "Private key of peer-client-cert-file, PEM."),
-        Switch("peer-client-cert-auth", "No effect: members with peer-trusted-ca-file always check each other."),
+        Switch("peer-client-cert-auth", "Set it to false to run with users, but without certificates for members."),
         Text("peer-trusted-ca-file", "CA certificates that verify members, in PEM format."),
-        List("peer-cert-allowed-cn", "Allowed common names of members, separated by commas."),
-        List("peer-cert-allowed-hostname", "Allowed host names in members' certificates, separated by commas."),
+        List("peer-cert-allowed-cn", "Common names of members, separated by commas; replaces the check of hosts."),
+        List("peer-cert-allowed-hostname", "Allowed host names in members' certificates, instead of their own hosts."),
         Text("peer-crl-file", "Revoked certificates of members, PEM or DER."),
         Switch("peer-auto-tls", "Encrypt connections between members without checking certificates."),
         new()

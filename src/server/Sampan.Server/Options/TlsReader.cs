@@ -1,3 +1,4 @@
+using System.Net;
 using System.Net.Security;
 using System.Security.Authentication;
 using Sampan.Transport.Tls;
@@ -52,7 +53,7 @@ internal sealed class TlsReader
 
     /// <summary>Returns the settings for connections between members; null if they do not use TLS.</summary>
     public TlsSettings? Peers(
-        IReadOnlyList<Uri> listen, IReadOnlyList<ClusterMember> members, ClusterMember self)
+        IReadOnlyList<Uri> listen, IReadOnlyList<ClusterMember> members, ClusterMember self, bool hasPeers)
     {
         const string Authority = "peer-trusted-ca-file";
         string[] names =
@@ -83,6 +84,9 @@ internal sealed class TlsReader
         }
 
         RequirePair("peer-client-cert-file", "peer-client-key-file");
+
+        // At a restart, the members are only this one. The others would refuse its connections for a wrong host.
+        var needsHost = members.Count > 1 || (hasPeers && tls.ChecksHosts);
         return tls with
         {
             Authority = tls.Authority ?? throw _settings.Wrong(
@@ -90,8 +94,21 @@ internal sealed class TlsReader
             ClientCertificate = _reader.File("peer-client-cert-file"),
             ClientKey = _reader.File("peer-client-key-file"),
             IsMutual = true,
-            OwnHost = members.Count > 1 ? UrlHost.Of(self.PeerUrl) : null,
+            OwnHost = needsHost ? UrlHost.Of(self.PeerUrl) : null,
         };
+    }
+
+    /// <summary>
+    /// Whether other machines can connect as members without a certificate, and no setting states that they may. A
+    /// port with TLS checks certificates, or has <c>peer-auto-tls</c>, which states that it does not.
+    /// </summary>
+    public bool IsPeerPortUndecided(IEnumerable<IPEndPoint> endpoints)
+    {
+        const string Check = "peer-client-cert-auth";
+        var isLocal = endpoints.All(endpoint => IPAddress.IsLoopback(endpoint.Address));
+        var hasTls = _reader.Urls(PeerUrls).Exists(IsTls);
+        var isWaived = _settings.IsGiven(Check) && !_reader.Switch(Check);
+        return !isLocal && !hasTls && !isWaived;
     }
 
     /// <summary>Whether a URL uses TLS.</summary>

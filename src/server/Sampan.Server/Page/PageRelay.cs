@@ -8,7 +8,7 @@ namespace Sampan.Server.Page;
 
 /// <summary>
 /// Answers <c>/ui/members/ID/metrics</c> and similar paths for other members, so that a browser needs only one address.
-/// These paths need no user on any member. Any thread.
+/// The question has no user, so in a cluster with users, the answer has no names of topics. Any thread.
 /// </summary>
 internal sealed class PageRelay
 {

@@ -4,7 +4,10 @@ import { code, empty, facts, heading, link, pagedTable, pageFields, section } fr
 import { ask } from './requests.js';
 import { number } from './text.js';
 
-const useOf = ({ used, demand }) => demand === null ? number(used) : `${number(demand)} requested per second`;
+// The view has only the partitions in the etcd keys.
+const atLeast = (count, hasMore) => hasMore ? `${number(count)} and more` : number(count);
+const useOf = ({ used, demand, hasMore }) =>
+  demand === null ? atLeast(used, hasMore) : `${number(demand)} requested per second`;
 
 // A user can have the permission for only one of the two lists.
 const ifAllowed = (view, prefix, show) => ask(view, pageFields(prefix))
@@ -20,7 +23,7 @@ export async function showLimits([quota]) {
       label: 'quotas',
       columns: [
         ['Quota', one => link(one.name, ['limits', one.name])], ['Rule', one => one.rules],
-        ['Used', useOf, 'end'], ['Partitions', one => number(one.partitions), 'end'],
+        ['Used', useOf, 'end'], ['Partitions', one => atLeast(one.partitions, one.hasMore), 'end'],
       ],
       keyOf: one => one.name,
       ifEmpty: ['Quotas appear here when an application uses the package ', code('Sampan.RateLimiting'), '.'],
@@ -41,9 +44,10 @@ export async function showLimits([quota]) {
 
 async function showQuota(name) {
   const quota = await ask('quotas/show', { ...pageFields(), name });
+  const more = quota.hasMore ? [['Further partitions', code(`sampan quotas list ${quota.name}`)]] : [];
   return [
     heading(quota.name, { parents: [link('Limits and locks', ['limits'])] }),
-    section('Details', facts([['Rule', quota.rules], ['Used', useOf(quota)]])),
+    section('Details', facts([['Rule', quota.rules], ['Used', useOf(quota)], ...more])),
     section('Partitions', pagedTable(quota.busiest, {
       label: 'partitions',
       columns: [['Partition', one => one.name], ['Used', one => number(one.used), 'end']],

@@ -29,8 +29,8 @@ export const page = {
 
 const natural = { numeric: true };
 
-export async function get(url) {
-  const response = await fetch(url, { cache: 'no-store', signal: AbortSignal.timeout(requestMs) });
+export async function get(url, headers = {}) {
+  const response = await fetch(url, { cache: 'no-store', headers, signal: AbortSignal.timeout(requestMs) });
   return response.text();
 }
 

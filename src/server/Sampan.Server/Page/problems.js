@@ -74,9 +74,10 @@ function findAbsent(members, wells) {
   return problems;
 }
 
-// Asks one member for the list. A member with a leader sees the majority of the cluster.
+// Asks one member for the list. A member with a leader sees the majority of the cluster. Only a member that this
+// browser asks directly gets the user, and can show the names of topics.
 export async function pollProblems() {
-  const wells = [...page.members.values()].filter(isWell);
+  const wells = [...page.members.values()].filter(isWell).sort((a, b) => a.isRelayed - b.isRelayed);
   const url = (wells.find(member => member.now.hasLeader) ?? wells[0])?.url ?? location.origin;
   if (isBusy) {
     return;
@@ -84,7 +85,8 @@ export async function pollProblems() {
 
   isBusy = true;
   try {
-    const { problems, parts = [] } = JSON.parse(await get(`${url}/problems`));
+    const headers = page.token ? { Authorization: page.token } : {};
+    const { problems, parts = [] } = JSON.parse(await get(`${url}/problems`, headers));
     const survives = Math.min(...parts.map(part => part.survives));
     page.margin = parts.length === 0 || parts.some(part => part.writes !== 'accepted') ? ''
       : survives === 0 ? 'One more failure can stop writes.'

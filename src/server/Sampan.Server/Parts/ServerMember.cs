@@ -48,11 +48,12 @@ internal sealed class ServerMember : IAsyncDisposable
             ? [new ConsulPart(core.Options, endpoint, core.Time, core.Logs)]
             : [];
         ServerPart[] users = core.Options.UsersPath.Length > 0 ? [new UsersPart(core, Etcd)] : [];
+        ServerPart[] openPort = core.Options.IsPeerPortUndecided ? [new OpenPeerPort(core, Etcd)] : [];
         var damage = new DamagePart(core);
         ServerPart[] later =
         [
             queue, alarms, new DiscoveryPart(core, Etcd, registry), new UpgradePart(core, alarms.Keys), damage,
-            new CertificatePart(core), .. consul, .. users,
+            new CertificatePart(core), new ClaimsPart(core, Etcd), .. consul, .. users, .. openPort,
         ];
         Backups = new BackupSources(core, Etcd, [Etcd, .. later]);
         Parts = [Etcd, new KeyValuePart(core, Etcd, queue, Backups) { Groups = ofKeys }, .. later];

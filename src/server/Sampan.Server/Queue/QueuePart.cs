@@ -32,7 +32,7 @@ internal sealed class QueuePart : ServerPart, IDisposable
 
     private readonly MemberCore _member;
     private readonly EtcdPart _etcd;
-    private readonly StoreAlarms _alarms;
+    private readonly QueueJobs _jobs;
     private readonly CompactionJob _compaction;
     private readonly OutboxRelay _relay;
     private StoreKafka? _kafka;
@@ -42,7 +42,7 @@ internal sealed class QueuePart : ServerPart, IDisposable
     {
         _member = member;
         _etcd = etcd;
-        _alarms = alarms;
+        _jobs = new QueueJobs(Store, member.Host, new ExpiryAlarms(alarms, member.Logger).ReportAsync);
         _compaction = new CompactionJob(Store, member.Host);
         _relay = new OutboxRelay(Store, member.Host);
         member.Host.Questions.AnswerLater(Question.Backup, Store.Holds.AnswerAsync);
@@ -71,7 +71,7 @@ internal sealed class QueuePart : ServerPart, IDisposable
     {
         StoreJob[] ofData =
         [
-            .. new QueueJobs(Store, _member.Host, new ExpiryAlarms(_alarms, _member.Logger).ReportAsync).Declare(),
+            .. _jobs.Declare(),
             new DelayJob(Store, _member.Host, _member.Logger).Declare(),
             _compaction.Declare(),
             _relay.Declare(),
@@ -83,6 +83,7 @@ internal sealed class QueuePart : ServerPart, IDisposable
     /// <inheritdoc/>
     public override IEnumerable<Problem> FindProblems() => QueueLimits.FindProblems(QueueLimits.Get(Store, _kafka))
         .Concat(FindMissingListeners(Store)).Concat(OutboxHealth.FindProblems(_relay))
+        .Concat(RetentionHealth.FindProblems(_jobs.Overdue))
         .Concat(_kafka?.Metrics.Recent.Find(_member.Options.Name) ?? []).Concat(FindShortfalls().Take(1))
         .Concat(_compaction.GetProblems() is [var first, ..] all ? [Describe(first, all.Length)] : []);
 

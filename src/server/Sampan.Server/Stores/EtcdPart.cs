@@ -18,6 +18,7 @@ using Sampan.Server.Health;
 using Sampan.Server.Members;
 using Sampan.Server.Options;
 using Sampan.Server.Parts;
+using Sampan.Server.Users;
 
 namespace Sampan.Server.Stores;
 
@@ -38,6 +39,7 @@ internal sealed class EtcdPart : ServerPart, IRecordObserver, IDisposable
         {
             FindDiversion = isWrite => member.Host.Disk.FindDiversion(isWrite ? DiskState.Full : DiskState.Stopped),
             GuardRemovalAsync = (id, remove, ended) => member.Cluster.Removals.RunAsync(id, remove, ended),
+            GuardUsersAsync = ended => OpenPeerPort.RequireNoneAsync(member.Cluster.Survey, ended),
             FindProblem = () => member.KeysProblem,
             MoreGroups = [.. others.Select(group => group.Id)],
             GroupsWithAllMembers = [.. others.Where(group => group.CopiesMembers).Select(group => group.Id)],
@@ -158,7 +160,7 @@ internal sealed class EtcdPart : ServerPart, IRecordObserver, IDisposable
     public override IEnumerable<Problem> FindProblems() =>
     [
         .. _problems?.Find() ?? [],
-        .. new RoleProblems(_member.Host, Observers.Users, _member.Regions).Find(),
+        .. new RoleProblems(_member.Host, Observers.Users).Find(),
     ];
 
     /// <inheritdoc/>
@@ -181,6 +183,7 @@ internal sealed class EtcdPart : ServerPart, IRecordObserver, IDisposable
         TxnOperationsMax = options.TxnOperationsMax,
         QuotaBytes = options.QuotaBytes,
         TokenLifetime = options.TokenLifetime,
+        TokenIdleLimit = options.TokenIdleLimit,
         Jwt = options.Jwt?.Open(),
         RequestTimeout = TimeSpan.FromSeconds(5) + (2 * options.ElectionTimeout),
         WatchProgressInterval = options.WatchProgressInterval,

@@ -1,6 +1,7 @@
 using System.Text;
 using Google.Protobuf;
 using Sampan.Base;
+using Sampan.Claims;
 using Sampan.Protocol.Auth;
 using static Sampan.Protocol.Auth.Permission.Types.Type;
 
@@ -23,18 +24,50 @@ internal sealed record ServiceRights(string Service, string Root)
     /// <summary>The shard maps whose tenants it changes.</summary>
     public IReadOnlyList<string> Maps { get; init; } = [];
 
+    /// <summary>The configuration documents that it reads, apart from its own and <c>shared</c>.</summary>
+    public IReadOnlyList<string> Documents { get; init; } = [];
+
+    /// <summary>The sagas that it runs, starts or signals.</summary>
+    public IReadOnlyList<string> Sagas { get; init; } = [];
+
+    /// <summary>Its schedulers, apart from the one with its own name.</summary>
+    public IReadOnlyList<string> Schedulers { get; init; } = [];
+
+    /// <summary>The beginnings of the names of its locks, apart from its own name.</summary>
+    public IReadOnlyList<string> Locks { get; init; } = [];
+
     /// <summary>The beginning of the names of its topics and consumer groups.</summary>
     public string TopicPrefix { get; init; } = string.Empty;
 
+    private NameScope Scope => new(Root, TopicPrefix, Service);
+
     /// <summary>Returns why these rights cannot be granted, as a sentence; null if they can.</summary>
-    public string? FindMistake() =>
-        Service is "root" ? "SERVICE is 'root'; that is the role of administrators."
-        : Keys.Contains(string.Empty, StringComparer.Ordinal) ? "--keys is empty; give it a prefix."
-        : Handled.SelectMany(one => one.Split(':', 2)).Concat(Sent).Concat(Maps)
-            .Append(Service).Append($"{TopicPrefix}a").FirstOrDefault(name => name.Length == 0
-                || !name.All(one => char.IsAsciiLetterOrDigit(one) || one is '.' or '_' or '-')) is { } wrong
+    public string? FindMistake()
+    {
+        if (Service is "root")
+        {
+            return "SERVICE is 'root'; that is the role of administrators.";
+        }
+
+        if (Keys.Contains(string.Empty, StringComparer.Ordinal))
+        {
+            return "--keys is empty; give it a prefix.";
+        }
+
+        if (Locks.Concat(Schedulers).Contains(string.Empty, StringComparer.Ordinal))
+        {
+            return "--lock or --scheduler is empty; give it a name.";
+        }
+
+        string[] names =
+        [
+            .. Handled.SelectMany(one => one.Split(':', 2)), .. Sent, .. Maps, .. Documents, .. Sagas, Service,
+            $"{TopicPrefix}a",
+        ];
+        return Array.Find(names, name => !IsName(name)) is { } wrong
             ? $"A name is '{PlainText.Name(wrong)}'; names have only letters, digits, dots, hyphens and underscores."
-        : null;
+            : null;
+    }
 
     /// <summary>Returns the permissions to grant to a role that already has some.</summary>
     public IEnumerable<Permission> ListMissing(IEnumerable<Permission> granted)
@@ -53,23 +86,63 @@ internal sealed record ServiceRights(string Service, string Root)
         }
     }
 
+    private static bool IsName(string name) =>
+        name.Length > 0 && name.All(one => char.IsAsciiLetterOrDigit(one) || one is '.' or '_' or '-');
+
     // A key that is needed for both reading and writing appears once.
     private IEnumerable<(string Key, bool IsPrefix, Permission.Types.Type Type)> List() => ListOfServices()
-        .Concat(ListOfMessages())
+        .Concat(ListOfDocuments()).Concat(ListOfMessages())
         .GroupBy(right => (right.Key, right.IsPrefix), right => right.Type)
         .Select(same => (same.Key.Key, same.Key.IsPrefix, same.Distinct().Count() > 1 ? Readwrite : same.First()));
 
-    private IEnumerable<(string Key, bool IsPrefix, Permission.Types.Type Type)> ListOfServices() =>
-    [
-        ($"{Root}/config/", true, Read), ($"{Root}/disabled/", true, Read), ($"{Root}/restored", false, Read),
-        ($"{Root}/applied/", true, Read), ($"{Root}/applied/{Service}/", true, Readwrite),
-        ($"{Root}/applied/shards-", true, Readwrite),
-        ($"{Root}/services/", true, Read), ($"{Root}/services/{Service}/", true, Readwrite),
-        .. from part in (string[])["alarms", "jobs", "locks", "quotas", "sagas"]
-           select ($"{Root}/{part}/", true, Readwrite),
-        .. Maps.Select(map => ($"{Root}/config/shards-{map}/", true, Readwrite)),
-        .. Keys.Select(prefix => ($"/sampan/kv/{prefix}", true, Readwrite)),
-    ];
+    private IEnumerable<(string Key, bool IsPrefix, Permission.Types.Type Type)> ListOfServices()
+    {
+        DeclaredName[] names =
+        [
+            new(DeclaredName.Lock, Service),
+            .. Schedulers.Append(Service).Select(name => new DeclaredName(DeclaredName.Scheduler, name)),
+            .. Sagas.Select(name => new DeclaredName(DeclaredName.Saga, name)),
+        ];
+        string[] written =
+        [
+            $"{Root}/services/{Service}/", DeclaredName.ClaimsOf(Root, Service),
+            .. names.SelectMany(name => name.PrefixesIn(Root)),
+            .. Locks.Append($"{Service}/").Select(name => $"{Root}/locks/{DeclaredName.Escape(name)}"),
+            .. Keys.Append(Scope.CachePrefix).Select(prefix => $"/sampan/kv/{prefix}"),
+
+            // Services share these on purpose, and choose their names at run time.
+            $"{Root}/alarms/", $"{Root}/quotas/", $"/sampan/kv/{Root}/quotas/", $"{Root}/locks/quota:",
+        ];
+        return
+        [
+            ($"{Root}/services/", true, Read), ($"{Root}/disabled/", true, Read), ($"{Root}/restored", false, Read),
+            .. written.Select(prefix => (prefix, true, Readwrite)),
+        ];
+    }
+
+    private IEnumerable<(string Key, bool IsPrefix, Permission.Types.Type Type)> ListOfDocuments()
+    {
+        yield return ($"{Root}/applied/{Service}/", true, Readwrite);
+        foreach (var document in Documents.Append("shared").Append(Service))
+        {
+            yield return ($"{Root}/config/{document}/", true, Read);
+        }
+
+        // The readers of a shard map report their release under the name of its document.
+        foreach (var document in Documents.Where(name => name.StartsWith("shards-", StringComparison.Ordinal)))
+        {
+            yield return ($"{Root}/applied/{document}/", true, Readwrite);
+        }
+
+        foreach (var map in Maps)
+        {
+            yield return ($"{Root}/config/shards-{map}/", true, Readwrite);
+            yield return ($"{Root}/applied/shards-{map}/", true, Readwrite);
+
+            // A change of a tenant waits until all instances use it.
+            yield return ($"{Root}/applied/", true, Read);
+        }
+    }
 
     private IEnumerable<(string Key, bool IsPrefix, Permission.Types.Type Type)> ListOfMessages()
     {
@@ -87,6 +160,9 @@ internal sealed record ServiceRights(string Service, string Root)
             yield return ($"/sampan/consumers/{group}", false, Write);
             yield return ($"/sampan/environments/{group}/", true, Readwrite);
             yield return ($"/sampan/skips/{group}/", true, Readwrite);
+            yield return ($"{Root}/locks/handover.{group}.", true, Readwrite);
+            yield return ($"/sampan/kv/{NameScope.Inbox}{topic}.{group}/", true, Readwrite);
+            yield return ($"/sampan/kv/{NameScope.GroupRecordsOf(NameScope.Inbox, topic)}", true, Readwrite);
         }
 
         if (Sent.Count + Handled.Count > 0)

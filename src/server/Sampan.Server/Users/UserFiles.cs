@@ -15,7 +15,10 @@ internal static class UserFiles
     private const int PasswordBytesMax = 4096, GrantBytesMax = 1024 * 1024;
 
     private static readonly string[] _options =
-        ["--send", "--handle", "--keys", "--tenants", "--topic-prefix", "--root", "--to"];
+    [
+        "--send", "--handle", "--keys", "--tenants", "--config", "--saga", "--scheduler", "--lock", "--topic-prefix",
+        "--root", "--to",
+    ];
 
     /// <summary>Returns the users. The user root is last, because its new password ends a login as root.</summary>
     /// <exception cref="InvalidDataException">A file is wrong or cannot be read.</exception>
@@ -76,6 +79,10 @@ internal static class UserFiles
             Handled = [.. values["--handle"]],
             Keys = [.. values["--keys"]],
             Maps = [.. values["--tenants"]],
+            Documents = [.. values["--config"]],
+            Sagas = [.. values["--saga"]],
+            Schedulers = [.. values["--scheduler"]],
+            Locks = [.. values["--lock"]],
             TopicPrefix = values["--topic-prefix"].LastOrDefault(string.Empty),
         };
         return rights.FindMistake() is { } mistake ? throw Wrong(mistake)

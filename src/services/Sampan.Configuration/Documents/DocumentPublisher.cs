@@ -98,14 +98,15 @@ internal sealed class DocumentPublisher(
         return (published, draft);
     }
 
-    /// <summary>Changes which instances use the release that is being rolled out. Returns its number.</summary>
-    public async Task<int> ChangeRolloutAsync(Rollout rollout, CancellationToken cancellation)
+    /// <summary>Changes which instances use the release that is being rolled out. Returns the result.</summary>
+    public async Task<Rollout> ChangeRolloutAsync(Func<Rollout, Rollout> change, CancellationToken cancellation)
     {
         var (state, revision) = await ReadStateAsync(cancellation).ConfigureAwait(false);
         var running = state.Rollout ?? throw NoRollout();
-        var next = state with { Rollout = rollout with { Release = running.Release } };
-        await WriteAsync(new EtcdTransaction(), next, revision, cancellation).ConfigureAwait(false);
-        return running.Release;
+        var changed = change(running) with { Release = running.Release };
+        await WriteAsync(new EtcdTransaction(), state with { Rollout = changed }, revision, cancellation)
+            .ConfigureAwait(false);
+        return changed;
     }
 
     /// <summary>

@@ -1,7 +1,9 @@
 using System.Runtime.ExceptionServices;
 using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.Configuration.Memory;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
+using Sampan.Secrets;
 using Sampan.Sections;
 
 namespace Sampan.Following;
@@ -26,6 +28,9 @@ internal sealed class SampanConfigurationProvider : ConfigurationProvider, IRele
     private IReadOnlyList<string> _secrets = [];
     private IReadOnlyList<SectionCheck> _laterChecks = [];
 
+    // The values of a release that is being checked. Only the thread that checks it sees them.
+    private Trial? _trial;
+
     /// <summary>Creates a provider without values.</summary>
     /// <param name="options">The settings.</param>
     /// <param name="program">The configuration of the program, if it can be read before it is complete.</param>
@@ -45,6 +50,20 @@ internal sealed class SampanConfigurationProvider : ConfigurationProvider, IRele
     public string? Problem => _follower.Failure is { } failure
         ? $"The newest configuration may not be in use. {failure}"
         : _follower.FileFailure;
+
+    /// <summary>The checks that run the application's own code, which reads this provider.</summary>
+    public IReadOnlyList<ProgramCheck> ProgramChecks { get; set; } = [];
+
+    private MemoryConfigurationProvider? TriedValues =>
+        _trial is { } trial && trial.Thread == Environment.CurrentManagedThreadId ? trial.Values : null;
+
+    /// <inheritdoc/>
+    public override bool TryGet(string key, out string? value) =>
+        TriedValues is { } tried ? tried.TryGet(key, out value) : base.TryGet(key, out value);
+
+    /// <inheritdoc/>
+    public override IEnumerable<string> GetChildKeys(IEnumerable<string> earlierKeys, string? parentPath) =>
+        TriedValues?.GetChildKeys(earlierKeys, parentPath) ?? base.GetChildKeys(earlierKeys, parentPath);
 
     /// <summary>
     /// Waits until the first values are in use, logged and saved. Later calls return at once, because all changes are
@@ -136,7 +155,45 @@ internal sealed class SampanConfigurationProvider : ConfigurationProvider, IRele
             .Where(other => other._options != _options).SelectMany(other => other._secrets),
     ];
 
-    private string? FindMistake(MergedValues merged)
+    private string? FindMistake(MergedValues merged) => FindMistakeInSections(merged)
+        ?? ProgramChecks.Select(check => FindMistake(check, merged)).FirstOrDefault(mistake => mistake is not null);
+
+    private string? FindMistake(ProgramCheck check, MergedValues merged)
+    {
+        if (check.Prepare() is not { } findMistake || Try(merged.Values, findMistake) is not { } mistake)
+        {
+            return null;
+        }
+
+        // A text that is the same without the secrets cannot contain them. Those of other sources cannot be replaced.
+        var without = new Dictionary<string, string?>(merged.Values, StringComparer.OrdinalIgnoreCase);
+        foreach (var name in merged.Decrypted)
+        {
+            without[name] = SecretValue.Hidden;
+        }
+
+        var hasOtherSecrets = SecretsWith(merged).Count > merged.Decrypted.Count;
+        return !hasOtherSecrets && string.Equals(Try(without, findMistake), mistake, StringComparison.Ordinal)
+            ? $"{check.Name}: {mistake}"
+            : $"{check.Name} is invalid; the reason is hidden because it may contain a secret.";
+    }
+
+    // The follower checks one release at a time.
+    private string? Try(IEnumerable<KeyValuePair<string, string?>> values, Func<string?> findMistake)
+    {
+        var tried = new MemoryConfigurationProvider(new MemoryConfigurationSource { InitialData = values });
+        _trial = new Trial(Environment.CurrentManagedThreadId, tried);
+        try
+        {
+            return findMistake();
+        }
+        finally
+        {
+            _trial = null;
+        }
+    }
+
+    private string? FindMistakeInSections(MergedValues merged)
     {
         var values = merged.Values;
         SectionCheck[] checks = [.. _options.Checks, .. _laterChecks];
@@ -154,4 +211,6 @@ internal sealed class SampanConfigurationProvider : ConfigurationProvider, IRele
         return checks.Select(check => check.FindMistake(configuration, SecretsWith(merged)))
             .FirstOrDefault(mistake => mistake is not null);
     }
+
+    private sealed record Trial(int Thread, MemoryConfigurationProvider Values);
 }

@@ -24,7 +24,13 @@ internal sealed class SectionCheck
             found.Bind(value, configureBinder);
             var results = new List<ValidationResult>();
             Validator.TryValidateObject(value, new ValidationContext(value), results, validateAllProperties: true);
-            return results;
+
+            // A nested class that the configuration does not mention can be an unused option.
+            return results.Concat(
+                from nested in NestedAnnotations.FindMistakes(value)
+                where found.GetSection(nested.Path).Exists()
+                let name = string.Join(':', nested.Result.MemberNames.Take(1).Prepend(nested.Path))
+                select new ValidationResult(nested.Result.ErrorMessage, [name]));
         });
 
     /// <summary>The check of a package for its own section.</summary>

@@ -26,7 +26,7 @@ internal sealed record PermitRecord
     /// <summary>The beginning of the partition's name, for people.</summary>
     public string? Partition { get; init; }
 
-    /// <summary>The number of the partition's place.</summary>
+    /// <summary>The number of the partition's place, which version 0.4 needs.</summary>
     public int? Place { get; init; }
 
     /// <summary>A random text, by which a client recognizes its write after a lost answer.</summary>
@@ -36,13 +36,15 @@ internal sealed record PermitRecord
     public required long[][] Permits { get; init; }
 
     /// <summary>Reads a key. A missing or invalid record is empty.</summary>
-    public static PermitRecord Read(EtcdKeyValue? key) => RecordReader.Read(
-        key,
-        QuotaJson.Default.PermitRecord,
-        record => record.Format == CurrentFormat && record.Permits.Length <= EntriesMax
-            && Array.TrueForAll(record.Permits, entry => entry is [> 0, > 0 and <= int.MaxValue])
-                ? null
-                : "its format or a number is out of range") ?? Empty;
+    public static PermitRecord Read(EtcdKeyValue? key) =>
+        RecordReader.Read(key, QuotaJson.Default.PermitRecord, FindMistake) ?? Empty;
+
+    /// <summary>Reads a value of the key-value store. An invalid record is empty.</summary>
+    public static PermitRecord Parse(ReadOnlySpan<byte> value) =>
+        RecordReader.Parse(value, QuotaJson.Default.PermitRecord, FindMistake).Record ?? Empty;
+
+    /// <summary>Returns when the last permit ends; 0 if none counts anymore.</summary>
+    public long FindEnd(long now) => EntriesAt(now).Select(entry => entry[0]).DefaultIfEmpty().Max();
 
     /// <summary>Returns the number of permits that still count.</summary>
     public long CountAt(long now) => EntriesAt(now).Sum(entry => entry[1]);
@@ -81,6 +83,12 @@ internal sealed record PermitRecord
 
     /// <summary>Returns the value of the key.</summary>
     public string ToJson() => JsonSerializer.Serialize(this, QuotaJson.Default.PermitRecord);
+
+    private static string? FindMistake(PermitRecord record) =>
+        record.Format == CurrentFormat && record.Permits.Length <= EntriesMax
+        && Array.TrueForAll(record.Permits, entry => entry is [> 0, > 0 and <= int.MaxValue])
+            ? null
+            : "its format or a number is out of range";
 
     private IEnumerable<long[]> EntriesAt(long now) =>
         Permits.Where(entry => entry[0] > now && entry[0] <= now + FutureMaxMilliseconds);

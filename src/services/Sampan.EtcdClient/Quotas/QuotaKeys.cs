@@ -18,7 +18,13 @@ internal sealed class QuotaKeys(string root, string quota)
     /// <summary>The beginning of the keys with the permits of partitions.</summary>
     public string Partitions { get; } = $"{PrefixOfAll(root)}{quota}/partitions/";
 
-    /// <summary>The beginning of the numbered keys that limit the number of partitions.</summary>
+    /// <summary>The <see cref="OverflowMarker"/>.</summary>
+    public string Overflow { get; } = $"{PrefixOfAll(root)}{quota}/partitions/overflow";
+
+    /// <summary>The beginning of the numbered records that keep places from version 0.4.</summary>
+    public string Reservations { get; } = $"{PrefixOfAll(root)}{quota}/partitions/reserved-";
+
+    /// <summary>The beginning of the numbered keys by which version 0.4 limits the number of partitions.</summary>
     public string Places { get; } = $"{PrefixOfAll(root)}{quota}/places/";
 
     /// <summary>The beginning of the numbered keys that <see cref="Earlier.SlotRecord"/> reads.</summary>
@@ -42,8 +48,19 @@ internal sealed class QuotaKeys(string root, string quota)
             ? number
             : null;
 
+    /// <summary>Whether a key has the permits of a partition.</summary>
+    public bool IsPartition(string key) =>
+        key.Length == Partitions.Length + (2 * HashBytes) && key.StartsWith(Partitions, StringComparison.Ordinal);
+
     /// <summary>Returns the key of a partition. The empty name is the quota itself.</summary>
-    public string Of(string partition) => partition.Length == 0
-        ? Counts
-        : Partitions + Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(partition)), 0, HashBytes);
+    public string Of(string partition) => partition.Length == 0 ? Counts : Partitions + HashOf(partition);
+
+    /// <summary>Returns the key of a partition in the key-value store.</summary>
+    public string Of(string partition, OverflowMarker marker) => PrefixOf(marker) + HashOf(partition);
+
+    /// <summary>Returns the beginning of the keys in the key-value store.</summary>
+    public string PrefixOf(OverflowMarker marker) => $"{Prefix}{marker.Generation}/";
+
+    private static string HashOf(string partition) =>
+        Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(partition)), 0, HashBytes);
 }

@@ -27,10 +27,13 @@ internal sealed class QuotaUse
         ];
         Partitions =
         [
-            .. _found[keys.Partitions].Select(PermitRecord.Read)
+            .. _found[keys.Partitions].Where(key => keys.IsPartition(key.Key)).Select(PermitRecord.Read)
                 .Select(record => (Name: record.Partition ?? string.Empty, Used: record.CountAt(now)))
                 .Where(one => one.Used > 0).OrderByDescending(one => one.Used),
         ];
+        var marker = _found[keys.Partitions]
+            .FirstOrDefault(key => keys.Overflow.Equals(key.Key, StringComparison.Ordinal));
+        Overflow = OverflowMarker.Of(PermitRecord.Read(marker), now);
     }
 
     /// <summary>The name.</summary>
@@ -45,8 +48,11 @@ internal sealed class QuotaUse
     /// <summary>The permits that are requested in a second, for each instance that has a share.</summary>
     public IReadOnlyList<long> Demands { get; }
 
-    /// <summary>The partitions with permits, the busiest one first.</summary>
+    /// <summary>The partitions with permits in the etcd keys, the busiest one first.</summary>
     public IReadOnlyList<(string Name, long Used)> Partitions { get; }
+
+    /// <summary>The marker, if the key-value store has further partitions; otherwise null.</summary>
+    public OverflowMarker? Overflow { get; }
 
     /// <summary>Returns all quotas, or the one with a name.</summary>
     /// <exception cref="EtcdException">The cluster refused the request or did not answer.</exception>
@@ -66,7 +72,9 @@ internal sealed class QuotaUse
         ];
     }
 
-    /// <summary>Deletes the permits of a partition, or all permits. Returns false for an unknown partition.</summary>
+    /// <summary>
+    /// Deletes the permits of a partition, or all permits. Returns false for a partition that has no etcd key.
+    /// </summary>
     /// <exception cref="EtcdException">The cluster refused the request or did not answer.</exception>
     public async Task<bool> ResetAsync(EtcdConnection connection, string? partition, CancellationToken cancellation)
     {

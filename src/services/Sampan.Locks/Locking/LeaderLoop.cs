@@ -64,15 +64,14 @@ internal sealed class LeaderLoop<T>(
     {
         Log.ServiceStarts(logger, typeof(T).Name, @lock.Name, handle.FencingToken);
         var scope = scopes.CreateAsyncScope();
-        var work = Task.CompletedTask;
-        try
+        await using (scope.ConfigureAwait(false))
         {
             scope.ServiceProvider.GetRequiredService<LeaderScope>().Leadership =
                 new Leadership(@lock.Name, handle.FencingToken, shard);
             var service = scope.ServiceProvider.GetRequiredService<T>();
             using var end = CancellationTokenSource.CreateLinkedTokenSource(handle.HandleLostToken, stoppingToken);
             await service.StartAsync(end.Token).ConfigureAwait(false);
-            work = service.ExecuteTask ?? work;
+            var work = service.ExecuteTask ?? Task.CompletedTask;
             await work.WaitAsync(end.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             if (work.IsCompletedSuccessfully)
             {
@@ -84,35 +83,29 @@ internal sealed class LeaderLoop<T>(
 
             await StopAsync(service, work, handle).ConfigureAwait(false);
         }
-        finally
-        {
-            if (work.IsCompleted)
-            {
-                await scope.DisposeAsync().ConfigureAwait(false);
-            }
-            else
-            {
-                _ = EndLaterAsync(scope, work);
-            }
-        }
     }
 
     private async Task StopAsync(T service, Task work, LockHandle handle)
     {
-        var isLost = handle.IsLost;
-        if (isLost)
+        if (handle.IsLost)
         {
             Log.ServiceLost(logger, typeof(T).Name, @lock.Name);
         }
 
-        // Other instances do not wait for a lock that is lost.
-        using var limit = new CancellationTokenSource(isLost ? Timeout.InfiniteTimeSpan : handOverTime, _time);
-        await service.StopAsync(limit.Token).ConfigureAwait(false);
-        if (!work.IsCompleted)
+        // The lock is kept as long as the service runs. Otherwise another instance would do the same work meanwhile.
+        var stopped = WaitForEndAsync(service, work);
+        await stopped.WaitAsync(handOverTime, _time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (!stopped.IsCompleted && !handle.IsLost)
         {
-            Log.StillRuns(logger, typeof(T).Name, @lock.Name, handOverTime);
+            var text = $"{typeof(T).Name} has not stopped within {handOverTime} on {Environment.MachineName}, so no "
+                + $"other instance gets the lock {@lock.Name}. If the service hangs, restart the process "
+                + $"{Environment.ProcessId}.";
+            await new HandOverAlarm(@lock.Provider.Connection, name, handle, logger).RaiseUntilAsync(stopped, text)
+                .ConfigureAwait(false);
         }
-        else if (!handle.IsLost)
+
+        await stopped.ConfigureAwait(false);
+        if (!handle.IsLost)
         {
             // If the service has failed, the host reports it.
             await work.ConfigureAwait(false);
@@ -124,15 +117,16 @@ internal sealed class LeaderLoop<T>(
         }
     }
 
-    // The object still uses the services of its scope.
-    private async Task EndLaterAsync(AsyncServiceScope scope, Task work)
+    // A service can override StopAsync with a method that throws, or that returns before the work has ended.
+    private static async Task WaitForEndAsync(T service, Task work)
     {
-        await work.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        if (work.IsFaulted)
+        try
         {
-            Log.FailedAfterLoss(logger, typeof(T).Name, @lock.Name, work.Exception?.InnerException);
+            await service.StopAsync(CancellationToken.None).ConfigureAwait(false);
         }
-
-        await scope.DisposeAsync().ConfigureAwait(false);
+        finally
+        {
+            await work.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
     }
 }

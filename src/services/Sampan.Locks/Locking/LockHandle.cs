@@ -13,6 +13,9 @@ internal sealed class LockHandle(LockKey key) : IDistributedSynchronizationHandl
     /// <summary>The revision that created the key.</summary>
     public long FencingToken => key.Revision;
 
+    /// <summary>The lease with which the lock ends.</summary>
+    public long Lease => key.Lease;
+
     /// <summary>Whether the session of the lock is lost, or its key was deleted.</summary>
     public bool IsLost
     {

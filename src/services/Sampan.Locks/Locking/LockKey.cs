@@ -36,6 +36,9 @@ internal sealed class LockKey
     /// <summary>The revision that created the key; 0 if it is not known.</summary>
     public long Revision { get; private set; }
 
+    /// <summary>The lease with which the key is deleted.</summary>
+    public long Lease => _session.LeaseId;
+
     /// <summary>Whether the session of the key is lost.</summary>
     public bool IsSessionLost => _session.IsLost;
 

@@ -24,16 +24,12 @@ internal static partial class Log
     public static partial void ServiceEnded(ILogger logger, string service, string @lock);
 
     [LoggerMessage(
-        14006,
-        LogLevel.Error,
-        "{Service} has not stopped within {Time}; the lock {Lock} is released, so another instance can run it at the "
-        + "same time")]
-    public static partial void StillRuns(ILogger logger, string service, string @lock, TimeSpan time);
-
-    [LoggerMessage(
         14007,
         LogLevel.Warning,
         "{Service} waits: this instance divides {Lock} into {Shards} shards, and starts when all instances with "
         + "{Running} have stopped")]
     public static partial void OtherDivision(ILogger logger, string service, string @lock, int shards, int running);
+
+    [LoggerMessage(14008, LogLevel.Warning, "the alarm of the leader service {Service} cannot be changed: {Reason}")]
+    public static partial void AlarmFailed(ILogger logger, string service, string reason);
 }

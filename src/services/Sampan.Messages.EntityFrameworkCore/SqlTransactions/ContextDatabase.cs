@@ -13,6 +13,10 @@ internal sealed class ContextDatabase<TContext> : SqlDatabase
         Describe(scope.GetRequiredService<TContext>().Database.GetDbConnection(), stated);
 
     /// <inheritdoc/>
+    public override string SchemaOf(IServiceProvider scope) =>
+        scope.GetRequiredService<TContext>().Model.GetDefaultSchema() ?? string.Empty;
+
+    /// <inheritdoc/>
     public override async Task<SqlSession> BeginAsync(
         IServiceProvider scope, IsolationLevel level, CancellationToken stop)
     {

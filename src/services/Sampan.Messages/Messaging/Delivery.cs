@@ -1,3 +1,5 @@
+using System.Security.Cryptography;
+using System.Text;
 using Confluent.Kafka;
 using Sampan.Inbox;
 using Sampan.Transactional;
@@ -26,6 +28,7 @@ internal sealed class Delivery(
     {
         // A handler can block its thread. The caller must still be able to stop waiting for it.
         await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+        Call.Groups = [.. handlers.Select(one => one.Group).OfType<DerivedGroup>()];
         var transactional = handlers.Where(one => one.Transaction is not null).ToList();
         if (HandlerTransaction.Of(transactional) is { } transaction)
         {
@@ -46,6 +49,10 @@ internal sealed class Delivery(
         }
     }
 
+    // The inbox stores the name, and other clients can send any header.
+    private static string Shorten(string type) =>
+        MessageHeaders.IsId(type) ? type : Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(type)));
+
     private SagaCall CreateCall()
     {
         var tenant = MessageHeaders.TenantOf(received.Message);
@@ -54,6 +61,7 @@ internal sealed class Delivery(
             Tenant = tenant,
             IdOwner = tenant is { IsUser: false } ? tenant : null,
             IsMessage = true,
+            MessageType = MessageTypes.Read(received.Message) is [var type, ..] ? Shorten(type) : null,
         };
     }
 

@@ -7,6 +7,20 @@ internal static class Failures
     public static async Task<Exception?> OfAsync(Task task)
     {
         await task.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        return task.IsCompletedSuccessfully ? null : task.Exception?.InnerException ?? new TaskCanceledException(task);
+        if (!task.IsCanceled)
+        {
+            return task.Exception?.InnerException;
+        }
+
+        try
+        {
+            // A canceled task shows its exception only in this way. That of HttpClient tells which limit has passed.
+            await task.ConfigureAwait(false);
+            return null;
+        }
+        catch (OperationCanceledException cancellation)
+        {
+            return cancellation;
+        }
     }
 }

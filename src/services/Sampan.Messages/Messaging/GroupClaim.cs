@@ -11,7 +11,7 @@ namespace Sampan.Messaging;
 internal sealed class GroupClaim(
     QueueClient client, EtcdSharedSession shared, Func<IEnumerable<string>> groups) : BackgroundService
 {
-    private const string DefaultRoot = "/sampan";
+    private const string DefaultRoot = Base.NameScope.DefaultRoot;
     private const string Alarm = "handlers.environments";
 
     private static readonly TimeSpan _startLimit = TimeSpan.FromSeconds(5);

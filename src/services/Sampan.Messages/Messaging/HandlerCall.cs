@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Sampan.Inbox;
 using Sampan.Transactional;
 
 namespace Sampan.Messaging;
@@ -19,6 +20,11 @@ internal sealed class HandlerCall<T, THandler>(
     /// <inheritdoc/>
     public HandlerTransaction? Transaction { get; } =
         TransactionalClasses.Bind(services, typeof(THandler)) is var (loop, isolation) ? new(loop, isolation) : null;
+
+    /// <inheritdoc/>
+    public DerivedGroup? Group { get; } = settings is { IsGroupDerived: true, Group: { } group }
+        ? new(settings.Topic, group, MessageTypes.NameOf(typeof(THandler)), NameScopes.Of(services).TopicPrefix)
+        : null;
 
     /// <inheritdoc/>
     public async Task CallAsync(AttemptScope scope, Delivery delivery, CancellationToken stop)

@@ -1,9 +1,10 @@
+using System.Text.Json;
 using Confluent.Kafka;
 
 namespace Sampan.Messaging;
 
 /// <summary>The handlers of one topic in one consumer group. Any thread.</summary>
-internal sealed class HandlerGroup(IServiceProvider services, QueueClient client, HandlerSettings settings)
+internal sealed class HandlerGroup(IServiceProvider services, JsonSerializerOptions json, HandlerSettings settings)
 {
     // The handler of a type without a name, such as JsonElement, gets the messages that no other handler gets.
     private const string Others = "";
@@ -16,7 +17,7 @@ internal sealed class HandlerGroup(IServiceProvider services, QueueClient client
     public void Add(IHandlerCall handler)
     {
         var type = handler.Message;
-        var name = MessageTypes.IsNamed(type, client.Json) ? MessageTypes.NameOf(type) : Others;
+        var name = MessageTypes.IsNamed(type, json) ? MessageTypes.NameOf(type) : Others;
         foreach (var other in _entries)
         {
             if (string.Equals(other.Name, name, StringComparison.Ordinal))
@@ -33,11 +34,11 @@ internal sealed class HandlerGroup(IServiceProvider services, QueueClient client
             }
         }
 
-        var derived = type.IsInterface ? MessageTypes.DerivedOf(type, client.Json).Select(MessageTypes.NameOf) : [];
+        var derived = type.IsInterface ? MessageTypes.DerivedOf(type, json).Select(MessageTypes.NameOf) : [];
         _entries.Add(new Entry(handler, name, [.. derived]));
     }
 
-    /// <summary>Calls the handlers of a message's type, or rejects the message.</summary>
+    /// <summary>Calls the handlers of a message's type. Throws if there are none.</summary>
     public async Task CallAsync(ConsumeResult<byte[]?, byte[]?> received, int attempt, CancellationToken stop)
     {
         var handlers = FindMatching(MessageTypes.Read(received.Message));
@@ -83,15 +84,15 @@ internal sealed class HandlerGroup(IServiceProvider services, QueueClient client
         var handled = _entries.Select(one => one.Name).Distinct(StringComparer.Ordinal).ToList();
         if (type is not null)
         {
-            throw new RejectedMessageException(
-                $"The message has the type {type}, but the handlers read {string.Join(", ", handled)}. If a handler's "
-                + $"class is a copy of that type, mark it with [MessageType(\"{type}\")]. Otherwise, add a handler of "
-                + "JsonElement for all other messages.");
+            throw new UnreadableMessageException(
+                $"The message has the type {type}, but the handlers read {string.Join(", ", handled)}. Deploy a "
+                + "handler for that type, which may do nothing, or one of JsonElement for all other messages. If a "
+                + $"handler's class is a copy of that type, mark it with [MessageType(\"{type}\")].");
         }
 
         if (handled.Count > 1)
         {
-            throw new RejectedMessageException(
+            throw new UnreadableMessageException(
                 $"The message has no type, but the handlers read {string.Join(", ", handled)}. Add a handler of "
                 + "JsonElement for all other messages.");
         }

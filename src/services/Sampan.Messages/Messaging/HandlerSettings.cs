@@ -15,7 +15,10 @@ internal sealed record HandlerSettings(string Topic)
 
     public string? Group { get; init; }
 
-    public bool IsInOrder { get; init; }
+    /// <summary>Whether the group has the name of the service, because the application states none.</summary>
+    public bool IsGroupDerived { get; init; }
+
+    public bool IsUnordered { get; init; }
 
     public IReadOnlyList<TimeSpan>? ChosenDelays { get; init; }
 
@@ -48,31 +51,46 @@ internal sealed record HandlerSettings(string Topic)
 
     public string DeadTopic => $"{Name}.dead";
 
-    /// <summary>Returns the delay after this failed attempt; null if the message becomes a dead letter.</summary>
-    public TimeSpan? DelayAfter(int attempt)
+    /// <summary>Returns whether a delay remains after this failed attempt.</summary>
+    public FailureRules.Retries RetriesAfter(int attempt) => (ChosenDelays ?? _delays).Count switch
     {
-        var delays = ChosenDelays ?? (IsInOrder ? _delaysInOrder : _delays);
-        return attempt <= delays.Count ? delays[attempt - 1] : IsInOrder && delays.Count > 0 ? delays[^1] : null;
+        0 => FailureRules.Retries.Refused,
+        var count when attempt > count => FailureRules.Retries.UsedUp,
+        _ => FailureRules.Retries.Left,
+    };
+
+    /// <summary>Returns the delay after this failed attempt. The last delay is repeated.</summary>
+    public TimeSpan DelayAfter(int attempt, bool isOrdered)
+    {
+        IReadOnlyList<TimeSpan> defaults = isOrdered ? _delaysInOrder : _delays;
+        var delays = ChosenDelays is { Count: > 0 } chosen ? chosen : defaults;
+        return delays[Math.Min(attempt, delays.Count) - 1];
     }
 
     /// <summary>
     /// Returns the settings with their consumer group, and with those that the topic's other handlers in that group
     /// have chosen. Throws if the handlers cannot work.
     /// </summary>
-    /// <param name="service">The name of the service, if it has one.</param>
+    /// <param name="scope">Names the topic and the group.</param>
     /// <param name="all">The settings of all handlers of the application, including these.</param>
-    /// <param name="prefix">The beginning of the names of the topic and the group.</param>
-    public HandlerSettings Complete(string? service, IEnumerable<HandlerSettings> all, string prefix)
+    public HandlerSettings Complete(Base.NameScope scope, IEnumerable<HandlerSettings> all)
     {
-        var group = Group ?? service ?? throw new InvalidOperationException(
+        var group = scope.GroupOf(Group) ?? throw new InvalidOperationException(
             $"The handler of \"{Topic}\" has no consumer group: call AddSampanServices, or add .Group(\"NAME\").");
         var shared = all.Where(other => string.Equals(other.Topic, Topic, StringComparison.Ordinal)
-            && string.Equals(other.Group ?? service, group, StringComparison.Ordinal)).ToList();
+            && string.Equals(scope.GroupOf(other.Group), group, StringComparison.Ordinal)).ToList();
+        if (shared.Exists(other => other.IsUnordered != IsUnordered))
+        {
+            throw new InvalidOperationException(
+                $"Only some handlers of \"{Topic}\" in the consumer group \"{group}\" have Unordered(). They share the "
+                + "order of their messages, so add it to all of them, or add .Group(\"NAME\") to those that have it.");
+        }
+
         var complete = this with
         {
-            Topic = prefix + Topic,
-            Group = prefix + group,
-            IsInOrder = shared.Exists(one => one.IsInOrder),
+            Topic = scope.TopicOf(Topic),
+            Group = group,
+            IsGroupDerived = Group is null,
             ChosenDelays = Agree("RetryAfter", one => one.ChosenDelays, delays => string.Join(' ', delays ?? [])),
             ChosenConcurrency = Agree(nameof(Concurrency), one => one.ChosenConcurrency, calls => $"{calls}"),
             ChosenTimeLimit = Agree(nameof(TimeLimit), one => one.ChosenTimeLimit, limit => $"{limit}"),

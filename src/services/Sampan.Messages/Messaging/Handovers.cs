@@ -14,7 +14,7 @@ namespace Sampan.Messaging;
 /// <item>After its call, the previous owner commits its offset and deletes the lock. A crash ends the lease.</item>
 /// </list>
 /// </remarks>
-internal sealed class Handovers(QueueClient client, EtcdSharedSession shared, HandlerSettings settings)
+internal sealed class Handovers(QueueClient client, EtcdSharedSession shared, HandlerSettings settings) : IHandovers
 {
     /// <summary>The end of the client ID of consumers that respect these locks.</summary>
     public const string Mark = "+handover";
@@ -24,7 +24,7 @@ internal sealed class Handovers(QueueClient client, EtcdSharedSession shared, Ha
     private readonly string _prefix = $"{shared.Connection.Root}/locks/handover.{settings.Group}.";
     private readonly HashSet<TopicPartition> _mayExist = [];
 
-    /// <summary>Locks partitions. Returns false if it cannot, or if the next owner might ignore the locks.</summary>
+    /// <inheritdoc/>
     public bool TryLock(IEnumerable<TopicPartition> partitions) => TryRun(async stop =>
     {
         var group = client.DescribeGroup(settings.Group ?? string.Empty);
@@ -48,14 +48,14 @@ internal sealed class Handovers(QueueClient client, EtcdSharedSession shared, Ha
         return true;
     });
 
-    /// <summary>Deletes the lock of a partition. Returns false if the cluster does not answer.</summary>
+    /// <inheritdoc/>
     public bool TryUnlock(TopicPartition partition) => !_mayExist.Contains(partition) || (TryRun(async stop =>
     {
         var deletion = new EtcdTransaction().Delete(EtcdRange.Prefix(LockOf(partition)));
         return (await shared.Connection.WriteAsync(deletion, stop).ConfigureAwait(false)).IsApplied;
     }) && _mayExist.Remove(partition));
 
-    /// <summary>Returns which of these partitions are locked; null if the cluster does not tell.</summary>
+    /// <inheritdoc/>
     public HashSet<TopicPartition>? FindLocked(IEnumerable<TopicPartition> partitions)
     {
         HashSet<TopicPartition> locked = [];

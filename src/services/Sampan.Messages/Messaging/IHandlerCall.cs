@@ -1,3 +1,4 @@
+using Sampan.Inbox;
 using Sampan.Transactional;
 
 namespace Sampan.Messaging;
@@ -13,6 +14,9 @@ internal interface IHandlerCall
 
     /// <summary>The transaction that it needs; null if it is not transactional.</summary>
     HandlerTransaction? Transaction { get; }
+
+    /// <summary>Its consumer group, if that has the name of the service; null if the group is stated.</summary>
+    DerivedGroup? Group => null;
 
     /// <summary>Calls the handler once in a scope.</summary>
     Task CallAsync(AttemptScope scope, Delivery delivery, CancellationToken stop);

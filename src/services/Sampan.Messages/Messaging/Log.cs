@@ -32,7 +32,7 @@ internal static partial class Log
     public static partial void SharedTopics(ILogger logger, string root, string setting);
 
     [LoggerMessage(24008, LogLevel.Information, "message {Id} of {Topic} waits: its tenant is suspended")]
-    public static partial void Held(ILogger logger, string id, string topic);
+    public static partial void Held(ILogger logger, string id, string topic, Exception exception);
 
     [LoggerMessage(24010, LogLevel.Information, "cannot use the locks for the partitions of {Topic}: {Reason}")]
     public static partial void NoHandover(ILogger logger, string topic, string reason);
@@ -49,4 +49,17 @@ internal static partial class Log
         "this process has loaded librdkafka {Version}, which is older than the one of its NuGet package, so handlers "
         + "can fail. Call AddMessageSender or AddMessageHandler before you create a Kafka client of your own")]
     public static partial void OutdatedLibrary(ILogger logger, string version);
+
+    [LoggerMessage(24025, LogLevel.Error, "cannot deliver message {Id} of {Topic}; retry in {Delay}")]
+    public static partial void NotDelivered(
+        ILogger logger, string id, string topic, TimeSpan delay, Exception exception);
+
+    [LoggerMessage(24026, LogLevel.Warning, "a call for message {Id} of {Topic} failed after it was canceled")]
+    public static partial void FailedLate(ILogger logger, string id, string topic, Exception exception);
+
+    [LoggerMessage(24027, LogLevel.Warning, "cannot confirm that message {Id} of {Topic} was skipped")]
+    public static partial void SkipNotConfirmed(ILogger logger, string id, string topic, Exception exception);
+
+    [LoggerMessage(24028, LogLevel.Warning, "cannot use the records of held keys of {Topic} at {Prefix}: {Reason}")]
+    public static partial void NoHoldRecord(ILogger logger, string topic, string prefix, string reason);
 }

@@ -4,6 +4,7 @@ using Microsoft.AspNetCore.Http.Json;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Options;
+using Sampan.Base;
 using Sampan.Transactional;
 
 namespace Sampan.Messaging;
@@ -12,7 +13,7 @@ namespace Sampan.Messaging;
 internal sealed class MessageFormat
 {
     /// <summary>The setting with the beginning of all names of topics and consumer groups.</summary>
-    public const string PrefixSetting = "SampanServices:TopicPrefix";
+    public const string PrefixSetting = NameScopes.PrefixSetting;
 
     /// <summary>The largest batch that a topic can allow.</summary>
     public const int BatchBytesMax = (64 << 20) + (64 << 10);
@@ -23,13 +24,16 @@ internal sealed class MessageFormat
     /// <summary>Reads the settings, or throws if one is wrong.</summary>
     public MessageFormat(IServiceProvider provider)
     {
-        var setting = provider.GetService<IConfiguration>()?[PrefixSetting];
-        Prefix = setting?.Trim() is { Length: > 0 } prefix ? TopicNames.Check(prefix, PrefixSetting) : string.Empty;
-        var root = provider.GetService<EtcdSharedSession>()?.Connection.Root;
-        if (root is not (null or "/sampan") && Prefix.Length == 0)
+        Scope = NameScopes.Of(provider);
+        var root = Scope.Root;
+        if (Prefix.Length > 0)
+        {
+            TopicNames.Check(Prefix, PrefixSetting);
+        }
+        else if (root is not NameScope.DefaultRoot)
         {
             // A prefix that is derived from the root would silently abandon the topics of an existing service.
-            if (setting is null)
+            if (provider.GetService<IConfiguration>()?[PrefixSetting] is null)
             {
                 throw new InvalidOperationException(
                     $"The Root is {root}, but {PrefixSetting} is missing, so all environments would share their "
@@ -42,8 +46,11 @@ internal sealed class MessageFormat
         Json = StrictJson.From(provider.GetRequiredService<IOptions<JsonOptions>>().Value.SerializerOptions);
     }
 
+    /// <summary>Names the topics and the consumer groups.</summary>
+    public NameScope Scope { get; }
+
     /// <summary>The value of <see cref="PrefixSetting"/>; empty if there is none.</summary>
-    public string Prefix { get; }
+    public string Prefix => Scope.TopicPrefix;
 
     /// <summary>The options of the application's endpoints, which also refuse a value that lacks a member.</summary>
     public JsonSerializerOptions Json { get; }

@@ -7,7 +7,7 @@ namespace Sampan.Messaging;
 /// <summary>Reads stored messages as one type. Any thread.</summary>
 internal sealed class MessageReader<T>(JsonSerializerOptions json, HandlerSettings settings)
 {
-    /// <summary>Reads a message, or throws a <see cref="RejectedMessageException"/>.</summary>
+    /// <summary>Reads a message, or throws an <see cref="UnreadableMessageException"/>.</summary>
     public ReceivedMessage<T> Read(Delivery delivery)
     {
         var stored = delivery.Received.Message;
@@ -24,12 +24,12 @@ internal sealed class MessageReader<T>(JsonSerializerOptions json, HandlerSettin
     private T ReadValue(byte[]? value, string[] types) => (value, settings) switch
     {
         (null, { AllowsNull: true }) => default!, // AllowNull has checked that T can be null.
-        (null, { IsRaw: true }) => throw new RejectedMessageException(
+        (null, { IsRaw: true }) => throw new UnreadableMessageException(
             "The message has no value. To receive such messages, add AllowNull() to the handler."),
         (T bytes, { IsRaw: true }) => bytes,
         (_, { IsRaw: true }) => Utf8.IsValid(value) && Encoding.UTF8.GetString(value ?? []) is T text
             ? text
-            : throw new RejectedMessageException("The message is not UTF-8 text."),
+            : throw new UnreadableMessageException("The message is not UTF-8 text."),
         _ => ReadJson(value, types),
     };
 
@@ -46,7 +46,7 @@ internal sealed class MessageReader<T>(JsonSerializerOptions json, HandlerSettin
         catch (JsonException failure)
         {
 #pragma warning disable MA0054 // The failure quotes the message, so it must not reach the log as an inner exception.
-            throw new RejectedMessageException(
+            throw new UnreadableMessageException(
                 $"The message is not the JSON of {typeof(T).Name}: {PlainText.Line(failure.Message)}");
 #pragma warning restore MA0054
         }

@@ -49,7 +49,7 @@ internal sealed class MessageWriter(MessageFormat format, CurrentTenant tenants,
     /// <summary>Returns the message, or throws an <see cref="ArgumentException"/> for a wrong argument.</summary>
     public OutgoingMessage Write<T>(string topic, T value, string? key, MessageOptions options)
     {
-        topic = TopicNames.Check(format.Prefix + TopicNames.Check(topic, nameof(topic)), nameof(topic));
+        topic = TopicNames.Check(format.Scope.TopicOf(TopicNames.Check(topic, nameof(topic))), nameof(topic));
         ArgumentNullException.ThrowIfNull(options);
         options.Validate();
         var bytes = value is null ? null : !options.IsRaw ? _json.Write(value) : value switch
@@ -99,7 +99,7 @@ internal sealed class MessageWriter(MessageFormat format, CurrentTenant tenants,
 
     private Task<bool> TryJoinAsync(KeyAttempt attempt, OutgoingMessage message)
     {
-        if (message.OwnId is not null && !attempt.TryClaimId(message.Topic, message.Id, message.Value))
+        if (message.OwnId is not null && !attempt.TryClaimId((message.Topic, message.Id, message.Type), message.Value))
         {
             throw OutgoingMessage.RefuseSharedId(message.Topic);
         }

@@ -35,6 +35,14 @@ internal sealed class OutgoingMessage
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public JsonElement? Saga { get; init; }
 
+    /// <summary>The root of the environment that has stored the row; null in a row of version 0.4.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Root { get; set; }
+
+    /// <summary>The name of the value's class; null if it has none.</summary>
+    [JsonIgnore]
+    public string? Type => Headers.GetValueOrDefault(MessageHeaders.Type)?.Split(' ')[0];
+
     /// <summary>Whether the value is not JSON.</summary>
     [JsonIgnore]
     public bool IsRaw { get; init; }
@@ -77,10 +85,10 @@ internal sealed class OutgoingMessage
         }
     }
 
-    /// <summary>Refuses two different messages with one ID, because an inbox would skip the second.</summary>
+    /// <summary>Refuses different messages with one type and ID, because an inbox would skip the second.</summary>
     public static InvalidOperationException RefuseSharedId(string topic) => new(
-        $"The code has sent two different messages with the same Id to {topic}, so a handler would skip the second "
-        + "one. Give each message an Id of its own, or none.");
+        $"The code has sent two different messages of one type with the same Id to {topic}, so a handler would skip "
+        + "the second one. Give each message an Id of its own, or none.");
 
     /// <summary>Returns the start or the signal of a saga; null for a message.</summary>
     public SagaOrder? ReadOrder() => Saga?.Deserialize(SagaJson.Readable.SagaOrder);

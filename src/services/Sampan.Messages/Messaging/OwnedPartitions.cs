@@ -4,81 +4,83 @@ using Consumer = Confluent.Kafka.IConsumer<byte[]?, byte[]?>;
 namespace Sampan.Messaging;
 
 /// <summary>The partitions of one consumer, with their open messages. Only the consumer's thread.</summary>
-internal sealed class OwnedPartitions(QueueClient client, MessageDelivery delivery, Handovers handovers)
+internal sealed class OwnedPartitions(
+    HandlerContext context, MessageDelivery delivery, IHandovers handovers, IHoldRecords records, Rereader rereader)
 {
-    // Most calls end within this time, and then need no lock.
-    private static readonly TimeSpan _grace = TimeSpan.FromMilliseconds(500);
     private static readonly TimeSpan _commitLimit = TimeSpan.FromSeconds(30);
 
-    private readonly Dictionary<TopicPartition, PartitionWork> _works = [];
+    private readonly Dictionary<TopicPartition, OwnedPartition> _owned = [];
     private readonly HashSet<TopicPartition> _paused = [];
 
-    // Partitions whose previous owner had a running call. The result is the offset at which that owner stopped.
-    private readonly Dictionary<TopicPartition, TaskCompletionSource<Position>> _held = [];
-    private readonly Dictionary<TopicPartition, Position> _firstOffsets = [];
-
     // Partitions that this consumer no longer owns, but has locked.
-    private readonly Dictionary<TopicPartition, (PartitionWork Work, long? EndedAt)> _locked = [];
+    private readonly Dictionary<TopicPartition, (OwnedPartition Partition, long? EndedAt)> _locked = [];
     private bool _isClosing;
 
+    /// <summary>How long a rebalance waits for calls. Most of them end in this time, and need no lock.</summary>
+    public TimeSpan Grace { get; init; } = TimeSpan.FromMilliseconds(500);
+
     /// <summary>Whether no call is running, and no lock is left to delete.</summary>
-    public bool IsIdle => _works.Values.All(IsDrained) && _locked.Count == 0;
+    public bool IsIdle => _owned.Values.All(IsDrained) && _locked.Count == 0;
 
     /// <summary>Takes partitions over.</summary>
     public void Assign(List<TopicPartition> partitions)
     {
-        var locked = partitions.Count == 0 ? null : handovers.FindLocked(partitions);
-        foreach (var partition in partitions.Where(one => locked?.Contains(one) == true || _locked.ContainsKey(one)))
+        if (partitions.Count == 0)
         {
-            _held[partition] = new(TaskCreationOptions.RunContinuationsAsynchronously);
-            _firstOffsets[partition] = new(long.MaxValue, Epoch: null);
+            return;
+        }
+
+        // The previous owner writes its record before it deletes its lock, so the locks are read first.
+        var locked = handovers.FindLocked(partitions);
+        var recorded = records.TryRead(partitions);
+        foreach (var name in partitions)
+        {
+            var isLocked = locked?.Contains(name) == true || _locked.ContainsKey(name);
+            _owned[name] = new OwnedPartition(name, delivery, records, context.Time)
+            {
+                IsLocked = isLocked,
+                IsWaiting = isLocked || recorded is null || recorded.ContainsKey(name),
+            };
         }
     }
 
-    /// <summary>Begins the delivery of a message.</summary>
+    /// <summary>Takes a message of the consumer, or the end of a partition.</summary>
     public void Add(Consumer consumer, ConsumeResult<byte[]?, byte[]?> received)
     {
-        var partition = received.TopicPartition;
-        if (!_isClosing)
+        var name = received.TopicPartition;
+        if (!_owned.TryGetValue(name, out var partition))
         {
-            if (!_works.TryGetValue(partition, out var work))
-            {
-                var first = _held.GetValueOrDefault(partition)?.Task ?? Task.FromResult<Position>(default);
-                _works[partition] = work = new PartitionWork((message, stop) => DeliverAsync(first, message, stop));
-            }
-
-            work.Add(received);
+            return;
         }
 
         // The client has one queue for all partitions, so this thread must never wait for one of them.
-        if ((_isClosing || _works[partition].OpenBytes >= PartitionWork.BytesMax) && _paused.Add(partition))
+        if ((_isClosing || !partition.Take(received)) && _paused.Add(name))
         {
-            consumer.Pause([partition]);
+            consumer.Pause([name]);
         }
     }
 
     /// <summary>Stores the offsets, resumes partitions that have space, and continues the handovers.</summary>
     public void Maintain(Consumer consumer)
     {
-        StoreOffsets(consumer);
-        Resume(consumer, [.. _paused.Where(one => !_isClosing && _works[one].OpenBytes <= PartitionWork.BytesMax / 2)]);
-        foreach (var (partition, (work, endedAt)) in _locked.Where(one => IsDrained(one.Value.Work)).ToList())
+        foreach (var partition in _owned.Values.Where(one => !one.IsWaiting))
         {
-            // Without the commit, the next owner handles the last messages again.
-            _locked[partition] = (work, endedAt ?? client.Time.GetTimestamp());
-            var isLate = endedAt is { } since && client.Time.GetElapsedTime(since) >= _commitLimit;
-            if ((TryCommit(consumer, partition, work.Done) || isLate)
-                && (handovers.TryUnlock(partition) || _isClosing))
+            partition.Work.ThrowIfFailed();
+            partition.Work.MakeRoom();
+            var state = partition.Work.GetState();
+            StoreOffset(consumer, partition, state, isLast: false);
+            SetStall(partition, state.HoldsTooMany ? "so many of its keys are held by failed messages" : null);
+            if (state.HasRoom && !_isClosing)
             {
-                work.Dispose();
-                _locked.Remove(partition);
+                Resume(consumer, partition.Name);
             }
         }
 
-        List<TopicPartition> held = [.. _held.Where(one => !one.Value.Task.IsCompleted).Select(one => one.Key)];
-        if (held.Count > 0 && handovers.FindLocked(held) is { } locked)
+        EndHandovers(consumer);
+        if (!_isClosing)
         {
-            Release(consumer, [.. held.Except(locked).Except(_locked.Keys)]);
+            StartWaiting(consumer);
+            rereader.Plan(_owned.Values.Select(one => (one.Name, one.Work)));
         }
     }
 
@@ -86,37 +88,44 @@ internal sealed class OwnedPartitions(QueueClient client, MessageDelivery delive
     public void Close()
     {
         _isClosing = true;
-        _works.Values.ToList().ForEach(work => work.Leave());
+        Leave();
     }
 
     /// <summary>Gives up all partitions. Their next owners do not overtake the calls that run here.</summary>
-    public void Revoke(Consumer consumer)
+    /// <param name="consumer">The consumer.</param>
+    /// <param name="isLost">Whether the group has already given the partitions to other instances.</param>
+    public void Revoke(Consumer consumer, bool isLost)
     {
-        var begin = client.Time.GetTimestamp();
-        _works.Values.ToList().ForEach(work => work.Leave());
-
-        // A partition that is still held has no call, and the lock of its previous owner must remain.
-        _held.Where(one => !one.Value.Task.IsCompleted).Select(one => _works.GetValueOrDefault(one.Key)).ToList()
-            .ForEach(work => work?.Drain());
-        var busy = _works.Where(one => !one.Value.Drain(_grace - client.Time.GetElapsedTime(begin), client.Time))
-            .ToList();
-        if (busy.Count > 0 && !handovers.TryLock(busy.Select(one => one.Key)))
+        var begin = context.Time.GetTimestamp();
+        Leave();
+        var busy = _owned.Values
+            .Where(one => !one.Work.Drain(Grace - context.Time.GetElapsedTime(begin), context.Time)).ToList();
+        if (busy.Count > 0 && !handovers.TryLock(busy.Select(one => one.Name)))
         {
-            busy.ForEach(one => one.Value.Drain());
+            busy.ForEach(one => one.Work.Drain());
 
             // A lock can exist although its request has failed.
-            busy.RemoveAll(one => handovers.TryUnlock(one.Key));
+            busy.RemoveAll(one => handovers.TryUnlock(one.Name));
         }
 
-        StoreOffsets(consumer);
-        busy.ForEach(one => _locked[one.Key] = (one.Value, null));
-        _works.Except(busy).ToList().ForEach(one => one.Value.Dispose());
-        _works.Clear();
-        _held.Clear();
-        _firstOffsets.Clear();
+        foreach (var partition in _owned.Values)
+        {
+            if (isLost)
+            {
+                partition.Lose();
+            }
 
-        // A pause would outlast the assignment.
-        Resume(consumer, [.. _paused]);
+            partition.Work.ThrowIfFailed();
+            StoreOffset(consumer, partition, partition.Work.GetState(), isLast: true);
+            SetStall(partition, reason: null);
+
+            // A pause would outlast the assignment.
+            Resume(consumer, partition.Name);
+        }
+
+        busy.ForEach(one => _locked[one.Name] = (one, null));
+        _owned.Values.Except(busy).ToList().ForEach(one => one.Dispose());
+        _owned.Clear();
     }
 
     private static bool TryCommit(Consumer consumer, TopicPartition partition, Position? done)
@@ -133,67 +142,98 @@ internal sealed class OwnedPartitions(QueueClient client, MessageDelivery delive
         }
     }
 
-    private bool IsDrained(PartitionWork work) => work.Drain(TimeSpan.Zero, client.Time);
-
-    private async Task DeliverAsync(
-        Task<Position> first, ConsumeResult<byte[]?, byte[]?> received, CancellationToken stop)
-    {
-        if (!Position.Of(received.TopicPartitionOffset).IsBefore(await first.WaitAsync(stop).ConfigureAwait(false)))
-        {
-            await delivery.DeliverAsync(received, stop).ConfigureAwait(false);
-        }
-    }
-
-    private void Release(Consumer consumer, List<TopicPartition> partitions)
+    // The client commits the stored offsets every second, and when it gives up the partitions.
+    private static void StoreOffset(Consumer consumer, OwnedPartition partition, PartitionWork.State state, bool isLast)
     {
         try
         {
-            foreach (var committed in partitions.Count == 0 ? [] : consumer.Committed(partitions, 10 * _grace))
+            if (partition.Commits.Choose(state, isLast) is { } done)
             {
-                _firstOffsets[committed.TopicPartition] = Position.Of(committed);
-                _held[committed.TopicPartition].SetResult(Position.Of(committed));
+                consumer.StoreOffset(done.In(partition.Name));
             }
         }
-        catch (KafkaException failure)
+        catch (KafkaException failure) when (failure.Error.Code is ErrorCode.Local_State
+            or ErrorCode.Local_UnknownPartition)
         {
-            Log.NotReceived(client.Logger, partitions[0].Topic, failure.Message);
+            // The topic was deleted, or another instance has the partition and continues at the committed offset.
         }
     }
 
-    // The client commits the stored offsets every second, and when it gives up the partitions.
-    private void StoreOffsets(Consumer consumer)
+    private bool IsDrained(OwnedPartition partition) => partition.Work.Drain(TimeSpan.Zero, context.Time);
+
+    private void Leave()
     {
-        foreach (var (partition, work) in _works)
+        foreach (var partition in _owned.Values)
+        {
+            partition.Work.Leave();
+        }
+
+        rereader.Stop();
+    }
+
+    private void EndHandovers(Consumer consumer)
+    {
+        foreach (var (partition, endedAt) in _locked.Values.Where(one => IsDrained(one.Partition)).ToList())
+        {
+            partition.Work.ThrowIfFailed();
+            _locked[partition.Name] = (partition, endedAt ?? context.Time.GetTimestamp());
+
+            // Without the commit, the next owner handles the last messages again.
+            var done = partition.Commits.Choose(partition.Work.GetState(), isLast: endedAt is null);
+            var isLate = endedAt is { } since && context.Time.GetElapsedTime(since) >= _commitLimit;
+            if ((TryCommit(consumer, partition.Name, done) || isLate)
+                && (handovers.TryUnlock(partition.Name) || _isClosing))
+            {
+                partition.Dispose();
+                _locked.Remove(partition.Name);
+            }
+        }
+    }
+
+    private void StartWaiting(Consumer consumer)
+    {
+        var waiting = _owned.Values.Where(one => one.CanStart).ToList();
+        var behindLocks = waiting.FindAll(one => one.IsLocked);
+        if (behindLocks.Count > 0 && handovers.FindLocked(behindLocks.Select(one => one.Name)) is { } locked)
+        {
+            behindLocks.ForEach(one => one.IsLocked = locked.Contains(one.Name) || _locked.ContainsKey(one.Name));
+        }
+
+        // A failure can take seconds, so the remaining partitions wait for the next round.
+        foreach (var partition in waiting.Where(one => !one.IsLocked))
         {
             try
             {
-                // The offset of the previous owner must not be replaced by an earlier one.
-                if (work.Done is { } done && !done.IsBefore(_firstOffsets.GetValueOrDefault(partition)))
+                if (!partition.TryStart(consumer, () => Resume(consumer, partition.Name)))
                 {
-                    consumer.StoreOffset(done.In(partition));
+                    SetStall(partition, "the record of its held keys cannot be read or deleted");
+                    return;
                 }
             }
-            catch (KafkaException failure) when (failure.Error.Code is ErrorCode.Local_State
-                or ErrorCode.Local_UnknownPartition)
+            catch (KafkaException failure)
             {
-                // The topic was deleted, or another instance has the partition and continues at the committed offset.
+                Log.NotReceived(context.Logger, partition.Name.Topic, failure.Message);
+                SetStall(partition, $"its start is unknown: {failure.Message}");
+                return;
             }
         }
     }
 
-    private void Resume(Consumer consumer, TopicPartition[] partitions)
+    private void SetStall(OwnedPartition partition, string? reason) => context.SetStall(
+        partition.Name.ToString(), reason is null ? null : $"All keys of {partition.Name} wait, because {reason}.");
+
+    private void Resume(Consumer consumer, TopicPartition partition)
     {
         try
         {
-            if (partitions.Length > 0)
+            if (_paused.Remove(partition))
             {
-                _paused.ExceptWith(partitions);
-                consumer.Resume(partitions);
+                consumer.Resume([partition]);
             }
         }
         catch (TopicPartitionException failure)
         {
-            Log.NotReceived(client.Logger, partitions[0].Topic, failure.Message);
+            Log.NotReceived(context.Logger, partition.Topic, failure.Message);
         }
     }
 }

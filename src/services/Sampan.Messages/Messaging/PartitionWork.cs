@@ -1,98 +1,201 @@
+using System.Runtime.ExceptionServices;
 using Confluent.Kafka;
 
 namespace Sampan.Messaging;
 
 /// <summary>
 /// The messages of one partition that are not done yet. Messages with the same key are delivered one after the other.
+/// Those that wait behind a failed message are dropped when memory is needed, and are read again after the hold.
 /// The consumer's thread calls the methods, and deliveries end on any thread.
 /// </summary>
-/// <param name="deliver">Completes when a message is done. It is canceled if the message is abandoned.</param>
-internal sealed class PartitionWork(Func<ConsumeResult<byte[]?, byte[]?>, CancellationToken, Task> deliver)
+/// <param name="deliver">
+/// Completes when a message is done, and calls its action if the message keeps its key waiting after a failure. It is
+/// canceled if the message is abandoned.
+/// </param>
+internal sealed class PartitionWork(Func<ConsumeResult<byte[]?, byte[]?>, Action, CancellationToken, Task> deliver)
     : IDisposable
 {
-    /// <summary>The size of the open messages of a full partition. Below it, a busy key delays no other.</summary>
-    public const int BytesMax = 8 << 20;
-
-    // About what the objects and tasks of a waiting message need.
-    private const int OverheadBytes = 1024;
+    // The budgets do not count keys that have no message in memory. With this limit, a record fits into an etcd key.
+    private const int KeysMax = 30_000;
 
     // Guards all other fields, and signals the end of each delivery.
     private readonly object _gate = new();
     private readonly CancellationTokenSource _leaving = new();
-    private readonly LinkedList<Position> _open = [];
-    private readonly Dictionary<string, Task<bool>> _lastOfKey = new(StringComparer.Ordinal);
-    private long _bytes;
-    private Position? _end;
+    private readonly Dictionary<long, KeyLane> _lanes = [];
+    private readonly PartitionMemory _memory = new();
+    private readonly RereadPass _pass = new();
+    private ConsumeResult<byte[]?, byte[]?>? _last;
+    private Position _end;
     private int _running;
+    private Exception? _failure;
 
-    /// <summary>The position before which all messages are done; null before the first message.</summary>
-    public Position? Done
+    /// <summary>Whether no further message may be added.</summary>
+    public bool IsFull
     {
         get
         {
             lock (_gate)
             {
-                return _open.First?.Value ?? _end;
+                return _memory.Read.IsFull || HasTooManyKeys;
             }
         }
     }
 
-    /// <summary>The memory that the open messages need.</summary>
-    public long OpenBytes
-    {
-        get
-        {
-            lock (_gate)
-            {
-                return _bytes;
-            }
-        }
-    }
+    private bool HasTooManyKeys => _memory.HoldsTooMany || _lanes.Count >= KeysMax;
 
-    /// <summary>Begins the delivery of the next message.</summary>
-    public void Add(ConsumeResult<byte[]?, byte[]?> received)
+    /// <summary>Returns how far the partition is.</summary>
+    public State GetState()
     {
-        var key = received.Message.Key is { } bytes ? Convert.ToBase64String(bytes) : null;
-        var done = new TaskCompletionSource<bool>(TaskCreationOptions.RunContinuationsAsynchronously);
-        LinkedListNode<Position> entry;
-        Task<bool>? previous = null;
         lock (_gate)
         {
-            entry = _open.AddLast(Position.Of(received.TopicPartitionOffset));
-            _end = entry.Value with { Offset = entry.Value.Offset + 1 };
-            _bytes += SizeOf(received);
-            _running++;
-            if (key is not null)
+            return new State(
+                _last is null ? null : FindDone(),
+                _lanes.Values.Any(lane => lane.IsBehind),
+                _memory.Read.HasRoom && !HasTooManyKeys,
+                _memory.HoldsTooMany,
+                _memory.Read.Bytes + _memory.Reread.Bytes + _memory.Held.Bytes);
+        }
+    }
+
+    /// <summary>Returns the record for the next owner, and the position that may be committed after it.</summary>
+    /// <param name="committed">The offset that is committed now.</param>
+    public (HoldRecord Record, Position Done) CreateRecord(long committed)
+    {
+        lock (_gate)
+        {
+            var last = _last ?? throw new InvalidOperationException("A partition without messages has no record.");
+            var done = FindDone();
+            var keys = _lanes.Values
+                .Select(lane => new HoldRecord.OpenKey(lane.Key, (lane.First ?? _end).Offset, lane.EndOffset));
+            var record = new HoldRecord(committed, done.Offset, last.Offset.Value, HoldRecord.HashOf(last), [.. keys]);
+            return (record, done);
+        }
+    }
+
+    /// <summary>Continues where the previous owner has stopped, instead of adding a first message.</summary>
+    /// <param name="record">The record of that owner.</param>
+    /// <param name="last">The message with which the record ends.</param>
+    /// <param name="committed">The position of the group.</param>
+    public void Continue(HoldRecord record, ConsumeResult<byte[]?, byte[]?> last, Position committed)
+    {
+        lock (_gate)
+        {
+            SetLast(last);
+            foreach (var (key, firstOffset, endOffset) in record.Keys)
             {
-                previous = _lastOfKey.GetValueOrDefault(key);
-                _lastOfKey[key] = done.Task;
+                var first = firstOffset == committed.Offset ? committed : new Position(firstOffset, Epoch: null);
+                _lanes[key] = new KeyLane(key, _memory) { Unread = first, EndOffset = endOffset };
             }
         }
+    }
 
-        _ = RunAsync();
-
-        async Task RunAsync()
+    /// <summary>Adds the next message of the consumer.</summary>
+    public void Add(ConsumeResult<byte[]?, byte[]?> received)
+    {
+        var key = HoldRecord.KeyOf(received);
+        KeyLane? lane;
+        lock (_gate)
         {
-            // If a message is abandoned, the later messages of its key are abandoned too.
-            var isDone = (previous is null || await previous.ConfigureAwait(false))
-                && await Failures.OfAsync(deliver(received, _leaving.Token)).ConfigureAwait(false) is null;
-            lock (_gate)
+            if (received.Offset.Value < _end.Offset)
             {
-                if (isDone)
-                {
-                    _open.Remove(entry);
-                    _bytes -= SizeOf(received);
-                    if (key is not null && _lastOfKey[key] == done.Task)
-                    {
-                        _lastOfKey.Remove(key);
-                    }
-                }
-
-                _running--;
-                Monitor.PulseAll(_gate);
+                Rewind(Position.Of(received.TopicPartitionOffset));
             }
 
-            done.SetResult(isDone);
+            SetLast(received);
+            if (!_lanes.TryGetValue(key, out lane))
+            {
+                _lanes[key] = lane = new KeyLane(key, _memory);
+            }
+
+            // While earlier messages of the key are not in memory, this one is dropped too.
+            lane.EndOffset = _end.Offset;
+            if (lane.Unread is not null || !lane.Append(received, _memory.Read))
+            {
+                return;
+            }
+
+            _running++;
+        }
+
+        _ = RunAsync(lane, received);
+    }
+
+    /// <summary>Drops the messages that wait behind failed ones, if other messages need their memory.</summary>
+    public void MakeRoom()
+    {
+        lock (_gate)
+        {
+            if (_memory.Read.HasRoom && _memory.Reread.HasRoom)
+            {
+                return;
+            }
+
+            foreach (var lane in _lanes.Values.Where(lane => lane.IsHeld))
+            {
+                if (lane.MaybeDropWaiting())
+                {
+                    _pass.Leave(lane);
+                }
+            }
+        }
+    }
+
+    /// <summary>Returns the offset from which <see cref="AddReread"/> needs messages; null if it needs none.</summary>
+    public long? PlanReread()
+    {
+        lock (_gate)
+        {
+            SettlePass();
+            if (_pass.Cursor is not null || (_memory.Reread.HasRoom && !_memory.HoldsTooMany))
+            {
+                _pass.Plan(_lanes.Values);
+            }
+
+            return _pass.Cursor?.Offset;
+        }
+    }
+
+    /// <summary>Takes the next result of the second reader. Returns false if the pass has ended.</summary>
+    public bool AddReread(ConsumeResult<byte[]?, byte[]?> received)
+    {
+        var position = Position.Of(received.TopicPartitionOffset);
+        KeyLane? lane;
+        lock (_gate)
+        {
+            if (!CanReread(position))
+            {
+                SettlePass();
+                _pass.End();
+                return false;
+            }
+
+            if (received.IsPartitionEOF || position.Offset < _pass.Cursor?.Offset)
+            {
+                return true;
+            }
+
+            lane = _lanes.GetValueOrDefault(HoldRecord.KeyOf(received));
+            if (!_pass.Pass(position, lane) || lane?.Append(received, _memory.Reread) != true)
+            {
+                return true;
+            }
+
+            _running++;
+        }
+
+        _ = RunAsync(lane, received);
+        return true;
+    }
+
+    /// <summary>Throws the exception of a delivery that has neither completed nor been canceled.</summary>
+    public void ThrowIfFailed()
+    {
+        lock (_gate)
+        {
+            if (_failure is not null)
+            {
+                ExceptionDispatchInfo.Throw(_failure);
+            }
         }
     }
 
@@ -129,7 +232,108 @@ internal sealed class PartitionWork(Func<ConsumeResult<byte[]?, byte[]?>, Cancel
     /// <inheritdoc/>
     public void Dispose() => _leaving.Dispose();
 
-    private static long SizeOf(ConsumeResult<byte[]?, byte[]?> received) => OverheadBytes
-        + MessageHeaders.SizeOf(received.Message)
-        + (received.Message.Headers?.Sum(header => header.Key.Length + (header.GetValueBytes()?.Length ?? 0)) ?? 0);
+    private Position FindDone() => _lanes.Values.MinBy(lane => (lane.First ?? _end).Offset)?.First ?? _end;
+
+    private void SetLast(ConsumeResult<byte[]?, byte[]?> received)
+    {
+        _last = received;
+        _end = new Position(received.Offset.Value + 1, received.LeaderEpoch);
+    }
+
+    // After a restore, or in a topic that was created again, the offsets from this position on have other messages.
+    private void Rewind(Position position)
+    {
+        _pass.End();
+        foreach (var lane in _lanes.Values)
+        {
+            lane.Rewind(position);
+        }
+    }
+
+    // The reader has found no message between the cursor and this position. Those from the end on are the consumer's.
+    private bool CanReread(Position position)
+    {
+        if (position.Offset >= _end.Offset)
+        {
+            _pass.SkipTo(_end);
+            return false;
+        }
+
+        _pass.SkipTo(position);
+        return _pass.Cursor is not null && !_memory.Reread.IsFull && !_memory.HoldsTooMany;
+    }
+
+    private void SettlePass()
+    {
+        foreach (var lane in _pass.Settle())
+        {
+            lane.DelayedUntil = _end.Offset;
+            ForgetIfDone(lane);
+        }
+    }
+
+    private void ForgetIfDone(KeyLane lane)
+    {
+        if (lane.First is null)
+        {
+            _lanes.Remove(lane.Key);
+        }
+    }
+
+    private async Task RunAsync(KeyLane lane, ConsumeResult<byte[]?, byte[]?> first)
+    {
+        Action hold = () => Hold(lane);
+        for (var next = first; next is not null;)
+        {
+            var failure = await Failures.OfAsync(deliver(next, hold, _leaving.Token)).ConfigureAwait(false);
+            next = EndDelivery(lane, failure);
+        }
+    }
+
+    private void Hold(KeyLane lane)
+    {
+        lock (_gate)
+        {
+            lane.Hold();
+        }
+    }
+
+    // Returns the next message of the key. An abandoned message stays the current one, so its key cannot continue.
+    private ConsumeResult<byte[]?, byte[]?>? EndDelivery(KeyLane lane, Exception? failure)
+    {
+        lock (_gate)
+        {
+            if (failure is null)
+            {
+                if (lane.IsHeld)
+                {
+                    lane.DelayedUntil = _end.Offset;
+                }
+
+                lane.Complete();
+                if (lane.Current is { } next)
+                {
+                    return next;
+                }
+
+                ForgetIfDone(lane);
+            }
+            else if (failure is not OperationCanceledException)
+            {
+                _failure ??= failure;
+            }
+
+            _running--;
+            Monitor.PulseAll(_gate);
+            return null;
+        }
+    }
+
+    /// <summary>How far a partition is.</summary>
+    /// <param name="Done">The position before which all messages are done; null before the first message.</param>
+    /// <param name="IsBehind">Whether a key is held, or has not caught up after a hold.</param>
+    /// <param name="HasRoom">Whether a paused partition may continue.</param>
+    /// <param name="HoldsTooMany">Whether so many keys are held that the other keys must wait too.</param>
+    /// <param name="Bytes">The size of all messages in memory.</param>
+    internal readonly record struct State(Position? Done, bool IsBehind, bool HasRoom, bool HoldsTooMany, long Bytes);
 }

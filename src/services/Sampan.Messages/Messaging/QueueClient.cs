@@ -27,7 +27,6 @@ internal sealed class QueueClient : IDisposable
         var addresses = provider.GetService<IConfiguration>()?.GetSection(KafkaSettings.Addresses).AsEnumerable() ?? [];
         (_cluster, _addresses) = (cluster, [.. addresses.Select(setting => setting.Value).OfType<string>()]);
         var format = provider.GetRequiredService<MessageFormat>();
-        Prefix = format.Prefix;
         Json = format.Json;
         _changes = [.. provider.GetServices<ProducerChange>().Select(change => change.Apply)];
         (Tenants, Stalls) = (provider.GetRequiredService<CurrentTenant>(), provider.GetRequiredService<Stalls>());
@@ -51,9 +50,6 @@ internal sealed class QueueClient : IDisposable
             Log.OutdatedLibrary(Logger, Library.VersionString);
         }
     }
-
-    /// <inheritdoc cref="MessageFormat.Prefix"/>
-    public string Prefix { get; }
 
     /// <summary>The largest batch that the sender is configured for.</summary>
     public int MessageBytesMax { get; private set; }
@@ -113,22 +109,31 @@ internal sealed class QueueClient : IDisposable
         }
     }
 
-    /// <summary>Makes the cluster create a topic unless it exists. Returns why it does not exist, or null.</summary>
+    /// <summary>Makes the cluster create the topic of a handler. Returns why it does not exist, or null.</summary>
     public string? EnsureTopic(string topic)
     {
         try
         {
             // A subscription does not create its topics, but a producer's request for their partitions does.
-            var answer = _producer.Use(producer =>
+            var error = _producer.Use(Ask);
+            if (error?.Code is ErrorCode.UnknownTopicOrPart)
             {
-                using var admin = new DependentAdminClientBuilder(producer.Handle).Build();
-                return admin.GetMetadata(topic, TimeSpan.FromSeconds(5));
-            });
-            return answer.Topics.Find(one => one.Error.IsError)?.Error.Reason;
+                // The cluster creates a deleted topic only for a handler, which it recognizes by the client ID.
+                using var marked = DescribeProducer(isSingle: false, Handovers.Mark).Build();
+                error = Ask(marked);
+            }
+
+            return error?.Reason;
         }
         catch (KafkaException failure)
         {
             return failure.Message;
+        }
+
+        Error? Ask(IProducer<byte[]?, byte[]?> producer)
+        {
+            using var admin = new DependentAdminClientBuilder(producer.Handle).Build();
+            return admin.GetMetadata(topic, TimeSpan.FromSeconds(5)).Topics.Find(one => one.Error.IsError)?.Error;
         }
     }
 
@@ -169,9 +174,9 @@ internal sealed class QueueClient : IDisposable
             $"The message exceeds max.message.bytes of the topic {topic}, or MessageMaxBytes of the sender.",
         ErrorCode.TopicAuthorizationFailed => $"The user needs write permission for /sampan/messages/{topic}"
             + (isDelayed ? $" and for /sampan/messages/{TopicNames.Delayed}." : "."),
-        ErrorCode.UnknownTopicOrPart or ErrorCode.Local_UnknownTopic =>
-            $"The topic {(isDelayed ? TopicNames.Delayed : topic)} does not exist, and the cluster does not create it "
-            + "for this user. Create it with `sampan topics create`.",
+        ErrorCode.UnknownTopicOrPart or ErrorCode.Local_UnknownTopic or ErrorCode.Local_UnknownPartition =>
+            $"The topic {(isDelayed ? TopicNames.Delayed : topic)} does not exist. It was deleted, or the cluster "
+            + "does not create it for this user. Create it with `sampan topics create`.",
         _ => null,
     };
 
@@ -195,7 +200,7 @@ internal sealed class QueueClient : IDisposable
         }
     }
 
-    private ProducerBuilder<byte[]?, byte[]?> DescribeProducer(bool isSingle)
+    private ProducerBuilder<byte[]?, byte[]?> DescribeProducer(bool isSingle, string? mark = null)
     {
         var config = new ProducerConfig(CopySettings())
         {
@@ -209,6 +214,11 @@ internal sealed class QueueClient : IDisposable
         MessageBytesMax = Math.Min(config.MessageMaxBytes ?? 0, MessageFormat.BatchBytesMax);
         config.MessageMaxBytes = isSingle ? MessageFormat.BatchBytesMax : config.MessageMaxBytes;
         config.BatchNumMessages = isSingle ? 1 : config.BatchNumMessages;
+        if (mark is not null)
+        {
+            config.ClientId = $"{config.ClientId ?? "sampan"}{mark}";
+        }
+
         return new ProducerBuilder<byte[]?, byte[]?>(config).SetLogHandler((_, line) => Write(line));
     }
 

@@ -6,7 +6,7 @@ namespace Sampan.Messaging;
 /// The <see cref="SkipRequests"/> for one handler. They are read only while there are messages, and a failed read
 /// counts as no request, so handlers also work without the permission. Any thread.
 /// </summary>
-internal sealed class SkippedMessages(EtcdConnection cluster, HandlerSettings settings)
+internal sealed class SkippedMessages(EtcdConnection cluster, HandlerSettings settings) : ISkippedMessages
 {
     private static readonly TimeSpan _interval = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan _intervalAfterDenial = TimeSpan.FromMinutes(1);
@@ -19,34 +19,19 @@ internal sealed class SkippedMessages(EtcdConnection cluster, HandlerSettings se
     private Task<EtcdKeyValue[]>? _reading;
     private (EtcdKeyValue[] Requests, long Timestamp, TimeSpan Interval)? _last;
 
-    /// <summary>Whether an administrator waits for this message to become a dead letter.</summary>
+    /// <inheritdoc/>
     public async ValueTask<bool> ContainsAsync(ConsumeResult<byte[]?, byte[]?> received) =>
         // The second read keeps a request that is done from affecting the retry of its dead letter.
         Find(await GetRecentAsync().ConfigureAwait(false), received).Length > 0
         && Find(await ReadAsync().ConfigureAwait(false), received).Length > 0;
 
-    /// <summary>Waits until the delay is over, or until the message is to be skipped.</summary>
-    public async Task WaitAsync(ConsumeResult<byte[]?, byte[]?> received, TimeSpan delay, CancellationToken stop)
-    {
-        for (; delay > _interval; delay -= _interval)
-        {
-            await Task.Delay(_interval, cluster.Time, stop).ConfigureAwait(false);
-            if (await ContainsAsync(received).ConfigureAwait(false))
-            {
-                return;
-            }
-        }
-
-        await Task.Delay(delay, cluster.Time, stop).ConfigureAwait(false);
-    }
-
-    /// <summary>Answers the requests for a new dead letter. If this fails, their commands time out.</summary>
+    /// <inheritdoc/>
     public async Task ConfirmAsync(ConsumeResult<byte[]?, byte[]?> received, CancellationToken stop)
     {
         foreach (var request in Find(await GetRecentAsync().ConfigureAwait(false), received))
         {
             var answer = new EtcdTransaction().Put(request.Key, string.Empty, request.ModRevision, request.Lease);
-            await Failures.OfAsync(cluster.WriteAsync(answer, stop)).ConfigureAwait(false);
+            await cluster.WriteAsync(answer, stop).ConfigureAwait(false);
         }
     }
 

@@ -15,7 +15,11 @@ internal sealed class TopicConsumer(
     // After an error, a consumer without messages subscribes again after this time, to learn whether the error remains.
     private static readonly TimeSpan _doubtTime = TimeSpan.FromSeconds(20);
 
-    private readonly MessageDelivery _delivery = new(client, settings, new(shared.Connection, settings), handle);
+    // The two Kafka clients have no common queue to wait for.
+    private static readonly TimeSpan _intervalWhileRereading = TimeSpan.FromMilliseconds(2);
+
+    private readonly MessageDelivery _delivery = new(
+        HandlerContext.Of(client, settings), new SkippedMessages(shared.Connection, settings), handle);
 
     // Only the consumer's thread uses these. The Kafka client also calls the handlers for rebalances on that thread.
     private OwnedPartitions? _owned;
@@ -87,7 +91,11 @@ internal sealed class TopicConsumer(
         IConsumer<byte[]?, byte[]?> consumer, ClientRenewal renewal, CancellationToken stopping)
     {
         IConsumer<byte[]?, byte[]?>? next = null;
-        var owned = _owned = new OwnedPartitions(client, _delivery, new Handovers(client, shared, settings));
+        var context = HandlerContext.Of(client, settings);
+        var rereader = new Rereader(context, BuildRereader);
+        var handovers = new Handovers(client, shared, settings);
+        var owned = _owned = new OwnedPartitions(
+            context, _delivery, handovers, new HoldRecords(context, shared.Connection), rereader);
         consumer.Subscribe([settings.Topic, settings.RetryTopic]);
         var (stored, closedAt) = (client.Time.GetTimestamp(), (long?)null);
         while (true)
@@ -109,7 +117,8 @@ internal sealed class TopicConsumer(
                 }
             }
 
-            Receive(consumer);
+            var wait = rereader.IsActive ? _intervalWhileRereading : _interval;
+            Receive(consumer, rereader.MaybeRead() ? TimeSpan.Zero : wait);
             if (client.Time.GetElapsedTime(stored) >= _interval)
             {
                 stored = client.Time.GetTimestamp();
@@ -122,7 +131,7 @@ internal sealed class TopicConsumer(
             }
         }
 
-        owned.Revoke(consumer);
+        owned.Revoke(consumer, isLost: false);
         try
         {
             consumer.Close();
@@ -197,12 +206,22 @@ internal sealed class TopicConsumer(
         return config;
     }
 
-    // The handler for revoked partitions is also called for those that were lost.
     private IConsumer<byte[]?, byte[]?> Build() => new ConsumerBuilder<byte[]?, byte[]?>(Configure())
         .SetLogHandler((_, line) => client.Write(line))
         .SetPartitionsAssignedHandler((_, assigned) => OnAssigned(assigned))
-        .SetPartitionsRevokedHandler((consumer, _) => _owned?.Revoke(consumer))
+        .SetPartitionsRevokedHandler((consumer, _) => _owned?.Revoke(consumer, isLost: false))
+        .SetPartitionsLostHandler((consumer, _) => _owned?.Revoke(consumer, isLost: true))
         .Build();
+
+    // It never subscribes or commits, but the client requires the name of a group.
+    private IConsumer<byte[]?, byte[]?> BuildRereader()
+    {
+        var config = Configure();
+        config.EnableAutoCommit = false;
+        config.AllowAutoCreateTopics = false;
+        config.AutoOffsetReset = AutoOffsetReset.Earliest;
+        return new ConsumerBuilder<byte[]?, byte[]?>(config).SetLogHandler((_, line) => client.Write(line)).Build();
+    }
 
     private void OnAssigned(List<TopicPartition> partitions)
     {
@@ -214,11 +233,11 @@ internal sealed class TopicConsumer(
         }
     }
 
-    private void Receive(IConsumer<byte[]?, byte[]?> consumer)
+    private void Receive(IConsumer<byte[]?, byte[]?> consumer, TimeSpan wait)
     {
         try
         {
-            if (consumer.Consume(_interval) is { } received)
+            if (consumer.Consume(wait) is { } received)
             {
                 Take(consumer, received);
             }
@@ -247,9 +266,6 @@ internal sealed class TopicConsumer(
             Recover();
         }
 
-        if (!received.IsPartitionEOF)
-        {
-            _owned?.Add(consumer, received);
-        }
+        _owned?.Add(consumer, received);
     }
 }

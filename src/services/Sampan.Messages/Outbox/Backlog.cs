@@ -7,7 +7,7 @@ namespace Sampan.Outbox;
 /// <remarks>
 /// The rows of a key form a chain, which is sent in order. A row without a key is a chain by itself. The key is inside
 /// the stored JSON, so this class remembers the chain of each row. It can then skip a chain that is long, slow or
-/// failing, without reading the chain's rows again.
+/// failing, without reading the chain's rows again. It skips the rows of other environments in the same way.
 /// </remarks>
 internal sealed class Backlog(
     Func<OutgoingMessage, CancellationToken, Task> send, TimeProvider time, CancellationToken stop)
@@ -21,15 +21,24 @@ internal sealed class Backlog(
     // After this time, a chain sends no further row. The process may have been frozen, and have lost the lock.
     private static readonly TimeSpan _chainTime = TimeSpan.FromSeconds(1);
 
-    private readonly Dictionary<long, (ChainKey Chain, int Characters, string? Id)> _known = [];
+    private readonly Dictionary<long, KnownRow> _known = [];
     private readonly Dictionary<ChainKey, (Task<Outcome> Task, int Characters)> _sending = [];
     private readonly Dictionary<ChainKey, (long Row, long At, string Reason)> _failed = [];
+
+    /// <summary>The root of the environment whose rows it sends. Any environment sends a row without one.</summary>
+    public string Root { get; init; } = Base.NameScope.DefaultRoot;
 
     /// <summary>Whether the cluster has yet to answer for a row.</summary>
     public bool IsSending => _sending.Count > 0;
 
     /// <summary>Why the oldest failed row remains; null if no row has failed.</summary>
     public string? Failure => _failed.Count == 0 ? null : _failed.Values.MinBy(one => one.Row).Reason;
+
+    /// <summary>Returns the root of a row that is known to belong to another environment; otherwise null.</summary>
+    public string? OtherRootOf(long row) =>
+        _known.TryGetValue(row, out var known) && !string.Equals(known.Root, Root, StringComparison.Ordinal)
+            ? known.Root
+            : null;
 
     /// <summary>Begins to send the next rows. Returns whether it has found any besides failed ones.</summary>
     public async Task<bool> BeginAsync(OutboxTable table)
@@ -49,7 +58,7 @@ internal sealed class Backlog(
         }
 
         // A row after an unknown row could overtake it.
-        var chains = Choose(ids.TakeWhile(_known.ContainsKey));
+        var chains = Choose(ids.TakeWhile(_known.ContainsKey).Where(id => OtherRootOf(id) is null));
         var isBusy = rows.Count > 0 || chains.Exists(chain => !_failed.ContainsKey(_known[chain[0]].Chain));
         rows.AddRange(await table.ReadAsync([.. chains.SelectMany(chain => chain).Except(rows.Select(row => row.Id))])
             .ConfigureAwait(false));
@@ -84,8 +93,11 @@ internal sealed class Backlog(
         return sent;
     }
 
-    private static (ChainKey Chain, int Characters, string? Id) Describe(OutboxRow row) =>
-        ((row.Topic, row.Message?.Key, row.Message?.Key is null ? row.Id : 0), row.Characters, row.Message?.Id);
+    private static KnownRow Describe(OutboxRow row) => new(
+        (row.Topic, row.Message?.Key, row.Message?.Key is null ? row.Id : 0),
+        row.Characters,
+        row.Message?.Id,
+        row.Message?.Root);
 
     // After a restore or a failover, the database assigns its last IDs again. So if any known ID belongs to another
     // message now, the highest one does.
@@ -147,6 +159,8 @@ internal sealed class Backlog(
 
         return new(sent, Failure: null);
     }
+
+    private readonly record struct KnownRow(ChainKey Chain, int Characters, string? Id, string? Root);
 
     private sealed record Outcome(List<OutboxRow> Sent, (long Row, string Reason)? Failure);
 }

@@ -18,7 +18,8 @@ internal sealed class BacklogReport(Stalls stalls, ILogger logger, string subjec
     /// <summary>Takes the result of a pass.</summary>
     /// <param name="rows">The lowest and the highest ID; null if there are no rows, or if they are unknown.</param>
     /// <param name="failure">Why the database could not be used, or why a row was not sent.</param>
-    public void Update((long First, long Last)? rows, string? failure)
+    /// <param name="otherRoot">The root of the first row, if that row belongs to another environment.</param>
+    public void Update((long First, long Last)? rows, string? failure, string? otherRoot = null)
     {
         if (rows is null ? failure is null : rows.Value.First > _awaitedId)
         {
@@ -30,6 +31,11 @@ internal sealed class BacklogReport(Stalls stalls, ILogger logger, string subjec
         {
             _awaitedId ??= rows?.Last;
             var reason = failure ?? $"the row {rows?.First} of sampan_outbox has waited for more than a minute";
+            if (failure is null && otherRoot is not null)
+            {
+                reason += $" for an instance with the Root {PlainText.Name(otherRoot)}";
+            }
+
             stalls.Set(OutboxRelay.Alarm, subject, $"The outbox of {database} has a backlog: {reason}");
         }
 

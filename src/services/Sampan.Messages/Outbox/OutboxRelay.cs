@@ -41,6 +41,9 @@ internal sealed class OutboxRelay(
 
     private TimeProvider Time => stalls.Time;
 
+    /// <summary>The root of the environment whose rows it sends.</summary>
+    public string Root { get; init; } = Base.NameScope.DefaultRoot;
+
     /// <summary>The databases of the application.</summary>
     public IReadOnlyList<IOutboxSource> Sources => sources;
 
@@ -148,7 +151,7 @@ internal sealed class OutboxRelay(
     private async Task WatchAsync(IOutboxSource source, string name, Watch watch)
     {
         var stop = await _started.Task.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
-        var (delay, writes, backlog) = (_firstDelay, 0L, new Backlog(send, Time, stop));
+        var (delay, writes, backlog) = (_firstDelay, 0L, new Backlog(send, Time, stop) { Root = Root });
         var report = new BacklogReport(stalls, logger, $"{sources.ToList().IndexOf(source)}/{name}", name);
         while (true)
         {
@@ -161,7 +164,8 @@ internal sealed class OutboxRelay(
             }
 
             var (pass, failure) = await PassAsync(source, name, backlog, stop).ConfigureAwait(false);
-            report.Update(pass.Rows, failure ?? (pass.Rows is null ? null : backlog.Failure));
+            var otherRoot = pass.Rows is { } rows ? backlog.OtherRootOf(rows.First) : null;
+            report.Update(pass.Rows, failure ?? (pass.Rows is null ? null : backlog.Failure), otherRoot);
             if (failure is not null)
             {
                 await Task.Delay(TimeSpan.FromSeconds(1), Time, stop).ConfigureAwait(false);

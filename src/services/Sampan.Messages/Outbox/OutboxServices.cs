@@ -34,7 +34,10 @@ internal static class OutboxServices
                 [.. provider.GetServices<IOutboxSource>().Where(source => source.Dialect is not { HasOutbox: false })],
                 (message, stop) => SendAsync(provider, message, stop),
                 provider.GetRequiredService<Stalls>(),
-                SampanMessageExtensions.LoggerOf(provider)))
+                SampanMessageExtensions.LoggerOf(provider))
+            {
+                Root = NameScopes.Of(provider).Root,
+            })
             .AddSingleton(provider => new MessageOutbox(provider))
             .AddSingleton(provider => new OutboxStore(provider.GetRequiredService<OutboxRelay>()))
             .AddClusterService<OutboxRelay>();

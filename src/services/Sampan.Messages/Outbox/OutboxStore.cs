@@ -27,6 +27,11 @@ internal sealed class OutboxStore(OutboxRelay relay)
             }
         }
 
+        foreach (var message in messages)
+        {
+            message.Root = relay.Root;
+        }
+
         var dialect = source.DialectOf(connection);
         var table = new OutboxTable(connection, transaction, stop, dialect);
         string? schema = null;

@@ -1,3 +1,4 @@
+using System.Buffers.Binary;
 using System.Diagnostics.CodeAnalysis;
 using System.Security.Cryptography;
 using System.Text;
@@ -5,13 +6,17 @@ using System.Text;
 namespace Sampan.Outbox;
 
 /// <summary>The lock with which one instance at a time sends the rows of a database. It is not thread-safe.</summary>
-internal sealed class RelayLock(SqlDialect dialect)
+/// <remarks>
+/// In PostgreSQL, where environments often share a database, each root has its own lock, so that a busy environment
+/// cannot delay another one. All of them share the lock -1, which version 0.4 takes exclusively.
+/// </remarks>
+internal sealed class RelayLock(SqlDialect dialect, string root = Base.NameScope.DefaultRoot)
 {
     // The database closes the connection of a relay that is silent for this long, and thereby releases its lock.
     private const string SilentSeconds = "15";
 
-    private const string PostgresSql = $"select pg_try_advisory_xact_lock({PostgresLocks.Space}, -1)::int, "
-        + $"set_config('idle_in_transaction_session_timeout', '{SilentSeconds}s', true), "
+    private const string PostgresLimitsSql =
+        $"set_config('idle_in_transaction_session_timeout', '{SilentSeconds}s', true), "
         + "case when current_setting('tcp_user_timeout', true) is not null "
         + $"then set_config('tcp_user_timeout', '{SilentSeconds}s', true) end";
 
@@ -26,7 +31,10 @@ internal sealed class RelayLock(SqlDialect dialect)
     {
         if (dialect == SqlDialect.Postgres)
         {
-            return await sql.ReadNumberAsync(PostgresSql).ConfigureAwait(false) == 1;
+            var query = $"select (pg_try_advisory_xact_lock_shared({PostgresLocks.Space}, -1) and "
+                + $"pg_try_advisory_xact_lock({PostgresLocks.Space}, {Sql.ListOf(NumberOf(root))}))::int, "
+                + PostgresLimitsSql;
+            return await sql.ReadNumberAsync(query).ConfigureAwait(false) == 1;
         }
 
         if (dialect == SqlDialect.MySql)
@@ -49,6 +57,10 @@ internal sealed class RelayLock(SqlDialect dialect)
         ? Task.CompletedTask
         : sql.ExecuteAsync(
             $"do release_lock('{_name}'); set session wait_timeout = default, net_write_timeout = default");
+
+    // The other locks of this space have numbers from -2 on.
+    private static int NumberOf(string root) =>
+        -3 - (BinaryPrimitives.ReadInt32BigEndian(SHA256.HashData(Encoding.UTF8.GetBytes(root))) >>> 2);
 
     [SuppressMessage(
         "Security", "CA5351", Justification = "The hash only shortens a name, which all instances must share.")]

@@ -41,7 +41,7 @@ internal sealed class RelayPass(Backlog backlog, TimeProvider time, Cancellation
         }
 
         Rows = rows;
-        var relayLock = new RelayLock(table.Dialect);
+        var relayLock = new RelayLock(table.Dialect, backlog.Root);
         if (relayLock.NeedsTransaction)
         {
             var transaction = await connection.BeginTransactionAsync(IsolationLevel.ReadCommitted, stop)

@@ -48,7 +48,8 @@ internal sealed class InboxCleaner(IOutboxSource source, TimeSpan retention, Tim
         DbConnection connection, SqlDialect dialect, DateTime before, CancellationToken stop)
     {
         var keys = await new Sql(connection, transaction: null, stop).ReadRowsAsync(
-            $"select saga, step from sampan_inbox where time < @before order by saga, step {dialect.Limit(BatchRows)}",
+            $"select saga, step from sampan_inbox where time < @before and not ({GroupRows.IsGroupSql}) "
+            + $"order by saga, step {dialect.Limit(BatchRows)}",
             row => (Saga: row.GetValue(0), Step: row.GetValue(1)),
             ("before", before)).ConfigureAwait(false);
         if (keys.Count == 0)

@@ -11,9 +11,15 @@ namespace Sampan.SqlTransactions;
 /// <param name="call">The call.</param>
 /// <param name="dialect">The database.</param>
 /// <param name="hasResult">Whether a duplicate gets the stored result, if there is one.</param>
-internal sealed class InboxGate(SagaCall call, SqlDialect dialect, bool hasResult)
+/// <param name="owner">The owner of the call; null if it is unknown.</param>
+internal sealed class InboxGate(SagaCall call, SqlDialect dialect, bool hasResult, InboxOwner? owner)
 {
     private readonly InboxTable _table = new(dialect);
+
+    // The key of the call's row, if another owner has the plain key.
+    private SagaCall? _qualified;
+
+    private SagaCall Row => _qualified ?? call;
 
     /// <summary>Records the call. Returns null if its code must run in this transaction.</summary>
     public async Task<InboxOutcome?> EnterAsync(DbTransaction transaction)
@@ -23,7 +29,7 @@ internal sealed class InboxGate(SagaCall call, SqlDialect dialect, bool hasResul
             return await EnterUndoAsync(transaction).ConfigureAwait(false);
         }
 
-        if (await _table.TryInsertAsync(transaction, call, InboxStates.Done).ConfigureAwait(false))
+        if (await TryInsertAsync(transaction, InboxStates.Done).ConfigureAwait(false))
         {
             return null;
         }
@@ -34,7 +40,7 @@ internal sealed class InboxGate(SagaCall call, SqlDialect dialect, bool hasResul
     /// <summary>Records the refusal of a step that was rolled back, unless a duplicate has decided meanwhile.</summary>
     public async Task<InboxOutcome> RefuseAsync(DbTransaction transaction, SagaAnswer refusal)
     {
-        if (await _table.TryInsertAsync(transaction, call, InboxStates.Refused).ConfigureAwait(false))
+        if (await TryInsertAsync(transaction, InboxStates.Refused).ConfigureAwait(false))
         {
             return new InboxOutcome(refusal, MustCommit: true);
         }
@@ -50,27 +56,94 @@ internal sealed class InboxGate(SagaCall call, SqlDialect dialect, bool hasResul
             return SagaAnswer.Done;
         }
 
-        await _table.TryInsertAsync(transaction, InboxTable.ResultRowOf(call), json).ConfigureAwait(false);
+        await _table.TryInsertAsync(transaction, InboxTable.ResultRowOf(Row), json).ConfigureAwait(false);
         return SagaAnswer.DoneWithJson(_ => json);
+    }
+
+    // Inserts the row of the call's owner. Returns false if it exists.
+    private async Task<bool> TryInsertAsync(DbTransaction transaction, string state)
+    {
+        var isFirst = await _table.TryInsertAsync(transaction, call, state).ConfigureAwait(false);
+        if (owner is null)
+        {
+            return isFirst;
+        }
+
+        var ownerRow = InboxTable.OwnerRowOf(call);
+        if (isFirst)
+        {
+            await _table.SetAsync(transaction, ownerRow, owner.Write()).ConfigureAwait(false);
+            return true;
+        }
+
+        if (await FindOtherOwnerAsync(transaction, call).ConfigureAwait(false) is not { } other)
+        {
+            if (call.IsUndo)
+            {
+                // The undo renews the row of its step.
+                await _table.RenewAsync(transaction, ownerRow).ConfigureAwait(false);
+            }
+
+            return false;
+        }
+
+        // A later call finds the qualified row only through these two, so they must not be deleted before it.
+        await _table.RenewAsync(transaction, call).ConfigureAwait(false);
+        await _table.RenewAsync(transaction, ownerRow).ConfigureAwait(false);
+        _qualified = Qualify(call, owner);
+        var isNew = await _table.TryInsertAsync(transaction, _qualified, state).ConfigureAwait(false);
+        if (isNew && call.IsUndo
+            && await InboxTable.ReadAsync(transaction, call).ConfigureAwait(false) is InboxStates.Done)
+        {
+            throw new InvalidOperationException(
+                $"{other.DescribeUnclearUndo(call)} Undo the step in that service. If this service has taken the step "
+                + $"over, delete the row of sampan_inbox with the step {PlainText.Name(ownerRow.Step)}.");
+        }
+
+        return isNew;
+    }
+
+    private static SagaCall Qualify(SagaCall row, InboxOwner owner) => new(row.Saga, $"{row.Step}/{owner.Suffix}");
+
+    // Returns the owner of an existing row, unless that can be the owner of the call.
+    private async Task<InboxOwner?> FindOtherOwnerAsync(DbTransaction transaction, SagaCall row)
+    {
+        var text = await InboxTable.ReadAsync(transaction, InboxTable.OwnerRowOf(row)).ConfigureAwait(false);
+        return InboxOwner.Parse(text) is { } first && owner?.IsOtherThan(first) == true ? first : null;
+    }
+
+    private async Task<bool> IsConfirmedAsync(DbTransaction transaction)
+    {
+        var confirm = new SagaCall(call.Saga, $"{call.Step}.confirm");
+        if (!await _table.ExistsAsync(transaction, confirm).ConfigureAwait(false))
+        {
+            return false;
+        }
+
+        if (owner is null || await FindOtherOwnerAsync(transaction, confirm).ConfigureAwait(false) is null)
+        {
+            return true;
+        }
+
+        return await _table.ExistsAsync(transaction, Qualify(confirm, owner)).ConfigureAwait(false);
     }
 
     private async Task<InboxOutcome?> EnterUndoAsync(DbTransaction transaction)
     {
         // The undo of a step that has not run. This row also refuses the step if it arrives later.
-        if (await _table.TryInsertAsync(transaction, call, InboxStates.Undone).ConfigureAwait(false))
+        if (await TryInsertAsync(transaction, InboxStates.Undone).ConfigureAwait(false))
         {
             await RequireRecentAsync(transaction).ConfigureAwait(false);
             return new InboxOutcome(SagaAnswer.Done, MustCommit: true);
         }
 
-        if (!await _table.TryChangeAsync(transaction, call, InboxStates.Undone).ConfigureAwait(false))
+        if (!await _table.TryChangeAsync(transaction, Row, InboxStates.Undone).ConfigureAwait(false))
         {
             return await RepeatAsync(transaction).ConfigureAwait(false);
         }
 
         // Only a saga that was restored from a backup can cancel a confirmed reservation.
-        var confirm = new SagaCall(call.Saga, $"{call.Step}.confirm");
-        if (await _table.ExistsAsync(transaction, confirm).ConfigureAwait(false))
+        if (await IsConfirmedAsync(transaction).ConfigureAwait(false))
         {
             return new InboxOutcome(SagaAnswer.Refused($"The step {call.Step} is confirmed."), MustCommit: false);
         }
@@ -80,9 +153,9 @@ internal sealed class InboxGate(SagaCall call, SqlDialect dialect, bool hasResul
 
     private async Task<InboxOutcome> RepeatAsync(DbTransaction transaction)
     {
-        var outcome = AnswerTo(await InboxTable.ReadAsync(transaction, call).ConfigureAwait(false));
+        var outcome = AnswerTo(await InboxTable.ReadAsync(transaction, Row).ConfigureAwait(false));
         if (hasResult && !call.IsUndo && outcome.Answer == SagaAnswer.Done
-            && await InboxTable.ReadAsync(transaction, InboxTable.ResultRowOf(call)).ConfigureAwait(false) is { } first)
+            && await InboxTable.ReadAsync(transaction, InboxTable.ResultRowOf(Row)).ConfigureAwait(false) is { } first)
         {
             return outcome with { Answer = SagaAnswer.DoneWithJson(_ => first) };
         }

@@ -14,6 +14,7 @@ internal sealed class InboxTable(SqlDialect dialect)
     private const string PostgresPlaceSql = "select concat(extract(epoch from pg_postmaster_start_time()), '/', "
         + "current_database(), '/', 'sampan_inbox'::regclass::oid)";
 
+    private const string RowSql = "where saga = @saga and step = @step";
     private const string MySqlPlaceSql = "select concat(@@hostname, '/', @@datadir, '/', database())";
 
     /// <summary>
@@ -21,6 +22,29 @@ internal sealed class InboxTable(SqlDialect dialect)
     /// migration nor further rights.
     /// </summary>
     public static SagaCall ResultRowOf(SagaCall call) => new(call.Saga, $"{call.Step}/result");
+
+    /// <summary>The key of the row whose state is the <see cref="InboxOwner"/> of a step's row.</summary>
+    public static SagaCall OwnerRowOf(SagaCall call) => new(call.Saga, $"{call.Step}/owner");
+
+    /// <summary>Inserts a row, or replaces its state and its time.</summary>
+    public async Task SetAsync(DbTransaction transaction, SagaCall call, string state)
+    {
+        if (!await TryInsertAsync(transaction, call, state).ConfigureAwait(false))
+        {
+            var update = $"update sampan_inbox set state = @state, time = {dialect.NowSql} {RowSql}";
+            await ExecuteAsync(transaction, call, state, update).ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>Lets the retention of a row begin again.</summary>
+    public async Task RenewAsync(DbTransaction transaction, SagaCall call)
+    {
+        var command = CreateCommand(transaction, $"update sampan_inbox set time = {dialect.NowSql} {RowSql}", call);
+        await using (command.ConfigureAwait(false))
+        {
+            await command.ExecuteNonQueryAsync().ConfigureAwait(false);
+        }
+    }
 
     /// <summary>Inserts the row of a step. Returns false if it exists; waits if another call is inserting it.</summary>
     public async Task<bool> TryInsertAsync(DbTransaction transaction, SagaCall call, string state)

@@ -157,7 +157,8 @@ internal sealed class PendingOutbox(IServiceProvider services, SqlDialect dialec
 
     private void RequireDistinctIds()
     {
-        foreach (var same in _messages.Where(one => one.OwnId is not null).GroupBy(one => (one.Topic, one.Id)))
+        var chosen = _messages.Where(one => one.OwnId is not null);
+        foreach (var same in chosen.GroupBy(one => (one.Topic, one.Id, one.Type)))
         {
             if (same.Any(one => !one.Value.AsSpan().SequenceEqual(same.First().Value)))
             {

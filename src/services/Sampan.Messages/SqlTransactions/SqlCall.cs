@@ -1,6 +1,7 @@
 using System.Data;
 using System.Data.Common;
 using Microsoft.Extensions.DependencyInjection;
+using Sampan.Inbox;
 using Sampan.Messaging;
 using Sampan.Outbox;
 using Sampan.Transactional;
@@ -21,6 +22,9 @@ internal sealed class SqlCall(
 
     // The scope that has located the database, until the first attempt takes it. That saves a second context.
     private AttemptScope? _unusedScope = firstScope;
+
+    // The gate that the current attempt has entered; null for a request without a call.
+    private InboxGate? _gate;
 
     // How far the current attempt has come.
     private Stage _stage;
@@ -44,6 +48,12 @@ internal sealed class SqlCall(
 
     /// <summary>Throws if the code has changed the services of its caller; null if nothing is checked.</summary>
     public Action<SqlSession>? CheckCaller { get; init; }
+
+    /// <summary>The owner of the call; null if it is unknown.</summary>
+    public InboxOwner? Owner { get; init; }
+
+    /// <summary>Where the derived groups of a message are recorded; null if it has none.</summary>
+    public GroupRows? Groups { get; init; }
 
     /// <summary>Makes an attempt. Returns null if the inbox needs another one, for example for its new table.</summary>
     public async Task<AttemptResult?> TryAsync(CancellationToken stop)
@@ -101,7 +111,7 @@ internal sealed class SqlCall(
         var session = await database.BeginAsync(scope.Services, isolation, stop).ConfigureAwait(false);
         await using var rollingBack = session.ConfigureAwait(false);
         scope.Services.GetRequiredService<SessionSlot>().Transaction = session.Transaction;
-        if (await EnterAsync(session, outbox).ConfigureAwait(false) is { } outcome)
+        if (await EnterAsync(session, outbox, stop).ConfigureAwait(false) is { } outcome)
         {
             if (outcome.MustCommit)
             {
@@ -125,17 +135,23 @@ internal sealed class SqlCall(
     }
 
     // Returns null if the code must run.
-    private Task<InboxOutcome?> EnterAsync(SqlSession session, PendingOutbox outbox) =>
+    private Task<InboxOutcome?> EnterAsync(SqlSession session, PendingOutbox outbox, CancellationToken stop) =>
         _setup.RunAsync(session.Transaction, async () =>
         {
             if (work.Call is { } call)
             {
+                if (await MaybeRecordGroupAsync(session, call, stop).ConfigureAwait(false))
+                {
+                    // The row commits alone. Otherwise, all other messages would wait for the code of this one.
+                    return new InboxOutcome(Answer: null, MustCommit: true);
+                }
+
                 if (work.Claim is { } claim)
                 {
                     claim(await new InboxTable(dialect).ReadPlaceAsync(session.Transaction).ConfigureAwait(false));
                 }
 
-                var gate = new InboxGate(call, dialect, hasResult: !call.IsMessage);
+                var gate = _gate = new InboxGate(call, dialect, hasResult: !call.IsMessage, Owner);
                 var outcome = Refusal is null
                     ? await gate.EnterAsync(session.Transaction).ConfigureAwait(false)
                     : await gate.RefuseAsync(session.Transaction, Refusal).ConfigureAwait(false);
@@ -148,6 +164,20 @@ internal sealed class SqlCall(
             await outbox.OpenAsync(session).ConfigureAwait(false);
             return null;
         });
+
+    private async Task<bool> MaybeRecordGroupAsync(SqlSession session, SagaCall call, CancellationToken stop)
+    {
+        foreach (var group in call.Groups)
+        {
+            if (Groups is { } rows
+                && await rows.MaybeRecordAsync(session.Transaction, group, stop).ConfigureAwait(false))
+            {
+                return true;
+            }
+        }
+
+        return false;
+    }
 
     private async Task<SagaAnswer> CallAsync(
         AttemptScope scope, SqlSession session, PendingOutbox outbox, CancellationToken stop)
@@ -165,10 +195,9 @@ internal sealed class SqlCall(
         await session.SaveAsync(stop).ConfigureAwait(false);
         RequireNoOtherChanges(scope);
         var messages = await outbox.FinishAsync().ConfigureAwait(false);
-        if (work.Call is { IsUndo: false } call)
+        if (work.Call is { IsUndo: false } && _gate is { } gate)
         {
-            answer = await new InboxGate(call, dialect, hasResult: true)
-                .StoreResultAsync(session.Transaction, answer).ConfigureAwait(false);
+            answer = await gate.StoreResultAsync(session.Transaction, answer).ConfigureAwait(false);
         }
 
         var committed = await outbox.StoreAsync(messages).ConfigureAwait(false);

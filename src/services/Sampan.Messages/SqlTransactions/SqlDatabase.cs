@@ -17,6 +17,9 @@ internal abstract class SqlDatabase
     /// <param name="stated">The dialect that the application has set, if any.</param>
     public abstract (string Name, SqlDialect Dialect) Locate(IServiceProvider scope, SqlDialect? stated);
 
+    /// <summary>Returns the schema of the application's tables; empty if it states none.</summary>
+    public virtual string SchemaOf(IServiceProvider scope) => string.Empty;
+
     /// <summary>Begins a transaction, which the services of the scope then use.</summary>
     public abstract Task<SqlSession> BeginAsync(IServiceProvider scope, IsolationLevel level, CancellationToken stop);
 

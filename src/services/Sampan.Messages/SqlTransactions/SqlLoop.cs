@@ -1,6 +1,9 @@
+using System.Collections.Concurrent;
 using System.Data;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
+using Sampan.Base;
+using Sampan.Inbox;
 using Sampan.Transactional;
 
 namespace Sampan.SqlTransactions;
@@ -12,6 +15,8 @@ internal sealed class SqlLoop(IServiceProvider services, SqlDatabase database, S
     private readonly CurrentTransaction _current = services.GetRequiredService<CurrentTransaction>();
     private readonly ILogger _logger = SampanMessageExtensions.LoggerOf(services);
     private readonly AttemptQueues _queues = new(AttemptQueues.Patience);
+    private readonly NameScope? _scope = services.GetService<NameScope>();
+    private readonly ConcurrentDictionary<(string Database, string Schema), GroupRows> _groups = [];
 
     /// <inheritdoc/>
     public IsolationLevel Resolve(IsolationLevel stated) =>
@@ -33,6 +38,7 @@ internal sealed class SqlLoop(IServiceProvider services, SqlDatabase database, S
         var scope = new AttemptScope(services, work.Caller);
         await using var ending = scope.ConfigureAwait(false);
         var (name, dialect) = database.Locate(scope.Services, options.Dialect);
+        var schema = database.SchemaOf(scope.Services);
         if (database.FindRetryPolicy(scope.Services) is { } policy)
         {
             // The policy belongs to the scope and outlasts the attempts, so no attempt may use and dispose that scope.
@@ -42,9 +48,31 @@ internal sealed class SqlLoop(IServiceProvider services, SqlDatabase database, S
 
         return await RepeatAsync(CreateCall(scope), name, work.Name, stop).ConfigureAwait(false);
 
-        SqlCall CreateCall(AttemptScope? firstScope) =>
-            new(services, database, dialect, work, isolation, firstScope) { CheckCaller = checkCaller };
+        SqlCall CreateCall(AttemptScope? firstScope) => new(services, database, dialect, work, isolation, firstScope)
+        {
+            CheckCaller = checkCaller,
+            Owner = work.Call is { } call ? InboxOwner.Of(call, _scope, $"{schema}/{work.Code}") : null,
+            Groups = work.Call?.Groups is [_, ..] ? GroupsOf(name, schema, dialect) : null,
+        };
     }
+
+    /// <inheritdoc/>
+    public async Task RecordAsync(DerivedGroup group, CancellationToken stop)
+    {
+        var scope = new AttemptScope(services);
+        await using var ending = scope.ConfigureAwait(false);
+        var (name, dialect) = database.Locate(scope.Services, options.Dialect);
+        var rows = GroupsOf(name, database.SchemaOf(scope.Services), dialect);
+        var session = await database.BeginAsync(scope.Services, options.Isolation, stop).ConfigureAwait(false);
+        await using var rollingBack = session.ConfigureAwait(false);
+        if (await rows.MaybeRecordAsync(session.Transaction, group, stop).ConfigureAwait(false))
+        {
+            await session.CommitAsync().ConfigureAwait(false);
+        }
+    }
+
+    private GroupRows GroupsOf(string name, string schema, SqlDialect dialect) =>
+        _groups.GetOrAdd((name, schema), static (place, dialect) => new GroupRows(dialect, place.Schema), dialect);
 
     // Only a call that the application passes has a claim. A singleton has no scoped services that its code could use.
     private Action<SqlSession>? WatchCaller(UnitOfWork work) =>

@@ -7,7 +7,7 @@ namespace Sampan.JobHistories;
 /// <summary>
 /// Stores the runs of a scheduler in the background, so that no job waits for its history or fails with it. Any thread.
 /// </summary>
-internal sealed class JobHistory(EtcdConnection connection, JobPaths paths, TimeProvider time, ILogger logger)
+internal sealed class JobHistory(EtcdConnection connection, JobDatabase jobs, TimeProvider time, ILogger logger)
 {
     // The runs of a frequent job share a write.
     private static readonly TimeSpan _pause = TimeSpan.FromSeconds(2);
@@ -78,7 +78,7 @@ internal sealed class JobHistory(EtcdConnection connection, JobPaths paths, Time
 
     private async Task WriteAsync(byte number, HistoryPage added, CancellationToken cancellation)
     {
-        var path = paths.OfHistory(number);
+        var path = jobs.Paths.OfHistory(number);
         var keys = await connection.ReadAsync(EtcdRange.Key(path), cancellation).ConfigureAwait(false);
         EtcdTransactionResult result;
         do

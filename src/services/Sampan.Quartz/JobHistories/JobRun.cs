@@ -39,7 +39,7 @@ internal sealed record JobRun
     /// <summary>How it ended, such as <c>succeeded</c> or <c>failed</c>.</summary>
     public required string Outcome { get; init; }
 
-    /// <summary>The type and the message of its exception.</summary>
+    /// <summary>The type and the message of its exception, or why it was lost.</summary>
     public string? Error { get; init; }
 
     /// <summary>Group and name of the job.</summary>
@@ -57,6 +57,7 @@ internal sealed record JobRun
         Instance = Cut(firing.Instance),
         Started = firing.Fired,
         Outcome = Lost,
+        Error = "The instance stopped or lost its connection during the run.",
     };
 
     /// <summary>Describes a run that has just ended.</summary>

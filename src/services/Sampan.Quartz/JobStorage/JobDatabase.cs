@@ -12,13 +12,13 @@ internal sealed class JobDatabase(EtcdConnection connection, JobPaths paths, Qua
 {
     // Guards the tables.
     private readonly Lock _gate = new();
-    private readonly JobTables _tables = new(paths);
+    private JobTables _tables = new(paths);
     private readonly TaskCompletionSource _loaded = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly Counter<long> _conflicts = connection.Meter.CreateCounter<long>(
         "sampan.jobs.conflicts", "{transaction}", "Transactions that were repeated because another client was faster.");
 
-    /// <summary>The keys of the documents.</summary>
-    public JobPaths Paths => paths;
+    /// <summary>The keys of the documents. They are final when the documents are <see cref="Loaded"/>.</summary>
+    public JobPaths Paths => _tables.Paths;
 
     /// <summary>Quartz's format.</summary>
     public QuartzJson Json => json;
@@ -32,6 +32,15 @@ internal sealed class JobDatabase(EtcdConnection connection, JobPaths paths, Qua
         lock (_gate)
         {
             return read(_tables);
+        }
+    }
+
+    /// <summary>Replaces the keys of the documents. Call it before <see cref="FollowAsync"/>.</summary>
+    public void Use(JobPaths stored)
+    {
+        lock (_gate)
+        {
+            _tables = new JobTables(stored);
         }
     }
 
@@ -49,7 +58,7 @@ internal sealed class JobDatabase(EtcdConnection connection, JobPaths paths, Qua
     /// </summary>
     public async Task FollowAsync(Action changed, CancellationToken cancellation)
     {
-        var cache = new KeyRangeCache(connection, EtcdRange.Prefix(paths.Prefix));
+        var cache = new KeyRangeCache(connection, EtcdRange.Prefix(Paths.Prefix));
         await using (cache.ConfigureAwait(false))
         {
             for (var isFirst = true; ; isFirst = false)
@@ -85,7 +94,7 @@ internal sealed class JobDatabase(EtcdConnection connection, JobPaths paths, Qua
             ExceptionDispatchInfo? refusal = null;
             lock (_gate)
             {
-                transaction = new JobTransaction(_tables, paths, json, isVerified);
+                transaction = new JobTransaction(_tables, Paths, json, isVerified);
                 try
                 {
                     result = change(transaction);

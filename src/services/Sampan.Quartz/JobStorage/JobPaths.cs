@@ -16,6 +16,9 @@ internal sealed class JobPaths(string root, string scheduler)
     // No escaped name ends like this. Below the scheduler's own prefix, each instance would keep the history in memory.
     private const string HistorySuffix = "%history";
 
+    /// <summary>The name under which the scheduler is stored.</summary>
+    public string Scheduler => scheduler;
+
     /// <summary>The beginning of all keys.</summary>
     public string Prefix { get; } = $"{PrefixOfAll(root)}{Escape(scheduler)}/";
 
@@ -33,6 +36,9 @@ internal sealed class JobPaths(string root, string scheduler)
 
     /// <summary>The key of a page of the history.</summary>
     public string OfHistory(byte page) => $"{Prefix[..^1]}{HistorySuffix}/{page:x2}";
+
+    /// <summary>The key that records which name a service has chosen for its default scheduler.</summary>
+    public string OfChoice => $"{Prefix[..^1]}{HistorySuffix}/default";
 
     /// <summary>The key of a job.</summary>
     public string Of(JobKey job) => $"{Prefix}{Jobs}/{Escape(job.Group)}/{Escape(job.Name)}";

@@ -31,8 +31,7 @@ internal sealed class JobTables(JobPaths paths)
     public IReadOnlyList<StoredNode> Nodes { get; private set; } = [];
 
     /// <summary>The triggers that an instance once declared, and that none of the running instances declares.</summary>
-    public IEnumerable<StoredTrigger> Undeclared => _declared.Where(
-        trigger => Nodes.Count > 0 && Nodes.All(node => node.Declared?.Contains(trigger.Hash) == false));
+    public IEnumerable<StoredTrigger> Undeclared => _declared.Where(IsUndeclared);
 
     /// <summary>The nodes that start jobs.</summary>
     public IReadOnlyList<StoredNode> ActiveNodes { get; private set; } = [];
@@ -52,6 +51,13 @@ internal sealed class JobTables(JobPaths paths)
     /// <summary>The documents whose keys are this one with the suffix of a tenant.</summary>
     public IReadOnlyCollection<OwnedDocument> FindSuffixed(string path) =>
         _suffixed.TryGetValue(path, out var documents) ? documents.Values : [];
+
+    /// <summary>
+    /// Whether a trigger belongs to a version of the application that does not run, and so must not fire. This is not
+    /// stored as a pause, because an earlier version that returns would keep the pause.
+    /// </summary>
+    public bool IsUndeclared(StoredTrigger trigger) =>
+        trigger.IsDeclared && Nodes.Count > 0 && !Nodes.Any(node => node.Declared?.Contains(trigger.Hash) == true);
 
     /// <summary>The tenant for which a trigger starts its job.</summary>
     public Tenant? TenantOf(StoredTrigger trigger) => trigger.Tenant ?? Find(trigger.JobKey)?.Tenant;

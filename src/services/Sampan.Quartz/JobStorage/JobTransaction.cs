@@ -78,7 +78,8 @@ internal sealed class JobTransaction(JobTables tables, JobPaths paths, QuartzJso
         if (document is StoredTrigger trigger)
         {
             var before = _changes.GetValueOrDefault(trigger.Path, tables.Find(trigger.Path)) as StoredTrigger;
-            PutNew(trigger.DeclaredAs(before?.Declaration));
+            var kept = trigger.DeclaredAs(before?.Declaration);
+            PutNew(tables.Find(trigger.Path) is StoredTrigger { IsDeclared: true } ? kept.AsDeclared() : kept);
         }
         else
         {
@@ -86,9 +87,11 @@ internal sealed class JobTransaction(JobTables tables, JobPaths paths, QuartzJso
         }
     }
 
-    /// <summary>Writes a trigger with a new schedule. A declared name stays declared.</summary>
-    public void PutNew(StoredTrigger trigger) => _changes[trigger.Path] =
-        tables.Find(trigger.Path) is StoredTrigger { IsDeclared: true } ? trigger.AsDeclared() : trigger;
+    /// <summary>
+    /// Writes a trigger with a new schedule. It does not count as declared until a node that declares it marks it
+    /// again, because the application can have moved it from <c>AddQuartz</c> to other code.
+    /// </summary>
+    public void PutNew(StoredTrigger trigger) => _changes[trigger.Path] = trigger;
 
     /// <summary>Deletes a document.</summary>
     public void Delete(StoredDocument document)

@@ -10,7 +10,7 @@ namespace Sampan.Jobs;
 /// </summary>
 internal sealed class Declarations(SchedulerServices scheduler)
 {
-    private string? _logged;
+    private HashSet<TriggerKey> _logged = [];
 
     /// <summary>The triggers that this instance declares; null until all of them are stored.</summary>
     public IReadOnlySet<TriggerKey>? Own => scheduler.Start.Declared;
@@ -32,31 +32,18 @@ internal sealed class Declarations(SchedulerServices scheduler)
         }
     }
 
-    /// <summary>Says what an administrator must correct, and logs it once; null if there is nothing.</summary>
-    public string? Describe(JobTables tables)
+    /// <summary>Logs once that a trigger has stopped firing, and returns how many have.</summary>
+    public int LogUndeclared(JobTables tables)
     {
-        var problem = DescribeSharing(tables) ?? DescribeUndeclared(tables);
-        if (problem is not null && !string.Equals(problem, _logged, StringComparison.Ordinal))
+        HashSet<TriggerKey> undeclared = [.. tables.Undeclared
+            .Where(trigger => trigger.Status == TriggerStatus.Waiting && Own?.Contains(trigger.Key) == false)
+            .Select(trigger => trigger.Key)];
+        foreach (var key in undeclared.Except(_logged))
         {
-            Log.ScheduleWrong(scheduler.Logger, problem);
+            Log.TriggerUndeclared(scheduler.Logger, PlainText.Name($"{key}"));
         }
 
-        return _logged = problem;
+        _logged = undeclared;
+        return undeclared.Count;
     }
-
-    private string? DescribeSharing(JobTables tables) => scheduler.Name is QuartzSchedulerOptions.DefaultInstanceName
-        && tables.Nodes.Select(node => node.Application).Append(scheduler.Application).OfType<string>()
-            .Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal).ToList() is [var one, var other, ..]
-            ? $"The applications {PlainText.Name(one)} and {PlainText.Name(other)} share their jobs, because both use "
-                + "the default name of a scheduler. Give each its own InstanceName."
-            : null;
-
-    // An instance that has not published its declarations yet may declare the triggers itself.
-    private string? DescribeUndeclared(JobTables tables) => tables.Undeclared
-        .Where(trigger => trigger.Status == TriggerStatus.Waiting && Own?.Contains(trigger.Key) == false)
-        .Select(trigger => PlainText.Name($"{trigger.Key}")).Order(StringComparer.Ordinal).ToList()
-        is [var first, ..] all
-            ? $"No running instance declares the trigger {first}{(all.Count > 1 ? $" (one of {all.Count})" : null)}, "
-                + "but it still starts its job. Delete it with `sampan jobs delete`."
-            : null;
 }

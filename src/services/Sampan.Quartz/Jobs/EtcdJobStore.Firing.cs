@@ -1,7 +1,6 @@
 using Quartz;
 using Quartz.Extensibility;
 using Sampan.Connections;
-using Sampan.JobHistories;
 using Sampan.JobStorage;
 using Sampan.Tenants;
 
@@ -134,7 +133,7 @@ internal sealed partial class EtcdJobStore
         var firing = _running.Find(id);
         if (firing is not null)
         {
-            _history.Add(JobRun.Of(firing.Document, context.Outcome, context.Exception, _time.GetUtcNow()));
+            _reports.AddEnded(firing.Document, context, _time.GetUtcNow());
             context = firing.WithStoredKeys(context);
         }
 
@@ -218,7 +217,7 @@ internal sealed partial class EtcdJobStore
             for (; count < ended.Count && !jobs.IsFull; count++)
             {
                 var id = ended[count].Trigger.FireInstanceId ?? string.Empty;
-                if (!_running.IsInterrupted(id) || !RecoveryPlans.IsDue(jobs, ended[count].JobDetail.Key, id))
+                if (!_running.IsInterrupted(id) || !RecoveryPlans.IsDue(jobs, ended[count], id))
                 {
                     var started = keepsData ? _running.Find(id)?.Job : null;
                     var keepsTrigger = _scheduler.Start.Declared?.Contains(ended[count].Trigger.Key) == true;

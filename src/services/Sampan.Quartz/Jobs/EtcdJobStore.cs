@@ -1,6 +1,7 @@
 using Quartz;
 using Quartz.Extensibility;
 using Sampan.Connections;
+using Sampan.Earlier;
 using Sampan.JobHistories;
 using Sampan.JobStorage;
 using Sampan.JobTenants;
@@ -32,6 +33,7 @@ internal sealed partial class EtcdJobStore : IJobStore, IDisposable
     private readonly WakeUp _wakeUp;
     private readonly JobEndings _endings;
     private readonly JobHistory _history;
+    private readonly RunReports _reports;
     private readonly CancellationTokenSource _stop = new();
     private readonly BackgroundLoops _loops;
 
@@ -49,8 +51,10 @@ internal sealed partial class EtcdJobStore : IJobStore, IDisposable
         _createdAt = scheduler.Time.GetUtcNow();
         var logger = scheduler.Logger;
         _jobs = new JobDatabase(connection, new JobPaths(connection.Root, scheduler.Name), scheduler.Json);
-        _history = new JobHistory(connection, _jobs.Paths, scheduler.Time, logger);
-        _node = new JobNode(_jobs, session, _running, _history, _time, scheduler);
+        _history = new JobHistory(connection, _jobs, scheduler.Time, logger);
+        var alarms = options.RaiseAlarms ? new JobAlarms(connection, scheduler.Start, logger) : null;
+        _reports = new RunReports(_jobs, _history, alarms, connection.Meter);
+        _node = new JobNode(_jobs, session, _running, _reports, _time, scheduler);
         _misfires = new Misfires(options.MisfireThreshold, _time);
         _shares = new TriggerShares(options.TakeOverDelay);
         _plans = new FiringPlans(
@@ -77,33 +81,20 @@ internal sealed partial class EtcdJobStore : IJobStore, IDisposable
     public string? Problem => _clock.Excess is { } excess
         ? $"The clock differs by {excess.TotalSeconds:0} s from those of the stores; with more than "
             + $"{ClockCheck.DifferenceMax.TotalSeconds:0} s no job starts. Correct the clock."
-        : _node.Failure ?? _loops.Failure ?? _jobs.Read(_plans.Left.Describe)
-            ?? _jobs.Read(_node.Declarations.Describe);
+        : _node.Failure ?? _loops.Failure ?? _jobs.Read(_plans.Left.Describe);
 
     /// <summary>
     /// Reads all jobs. If the cluster does not answer, this continues in the background, and other calls wait for it.
     /// </summary>
-    /// <exception cref="JobPersistenceException">The cluster refused the request.</exception>
+    /// <exception cref="JobPersistenceException">The cluster refused the request, or the name is unclear.</exception>
     public async ValueTask Initialize(SchedulerIdentity identity, CancellationToken cancellationToken = default)
     {
         _node.Instance = identity.InstanceId;
-        _ = _loops.Start("jobs", stop => _jobs.FollowAsync(
-            () =>
-            {
-                _node.Changed();
-                _wakeUp.Update();
-            },
-            stop));
-        _ = _loops.Start("history", _history.RunAsync);
-        _ = _loops.Start("node", _node.RunAsync);
-        _ = _loops.Start("declarations", _node.DeclareAsync);
-        _ = _loops.Start("lifetime", stop => _node.FollowAsync(_scheduler.Lifetime, stop));
-        _ = _loops.Start("interrupts", stop => _node.InterruptAsync(_scheduler.Interrupt, stop));
+        var isOpen = false;
         try
         {
-            // The first loop waits for the cluster. This read says why if it does not answer.
-            await _connection.ReadAsync(EtcdRange.Key(_jobs.Paths.Prefix), cancellationToken).ConfigureAwait(false);
-            await _jobs.Loaded.WaitAsync(_loadTimeout, _time, cancellationToken).ConfigureAwait(false);
+            await OpenAsync(cancellationToken).ConfigureAwait(false);
+            isOpen = true;
         }
         catch (EtcdException exception) when (exception.IsRetryable)
         {
@@ -112,6 +103,18 @@ internal sealed partial class EtcdJobStore : IJobStore, IDisposable
         catch (EtcdException exception)
         {
             throw new JobPersistenceException(exception.Message, exception);
+        }
+
+        _ = _loops.Start("jobs", stop => FollowAsync(isOpen, stop));
+        _ = _loops.Start("history", _history.RunAsync);
+        _ = _loops.Start("node", _node.RunAsync);
+        _ = _loops.Start("declarations", _node.DeclareAsync);
+        _ = _loops.Start("lifetime", stop => _node.FollowAsync(_scheduler.Lifetime, stop));
+        _ = _loops.Start("interrupts", stop => _node.InterruptAsync(_scheduler.Interrupt, stop));
+        try
+        {
+            await (isOpen ? _jobs.Loaded : Task.CompletedTask).WaitAsync(_loadTimeout, _time, cancellationToken)
+                .ConfigureAwait(false);
         }
         catch (TimeoutException)
         {
@@ -165,6 +168,50 @@ internal sealed partial class EtcdJobStore : IJobStore, IDisposable
     /// <inheritdoc/>
     public TimeSpan GetAcquireRetryDelay(int failureCount) =>
         TimeSpan.FromMilliseconds(Math.Min(50 * Math.Pow(2, Math.Min(failureCount, 10)), 2_000));
+
+    // Finds the keys of the scheduler, and checks that they can be read.
+    private async Task OpenAsync(CancellationToken cancellation)
+    {
+        if (_scheduler.Start.IsNamedByDefault)
+        {
+            var scheduler = new DefaultScheduler(_connection, _scheduler.Name, _scheduler.Json);
+            _jobs.Use(await scheduler.FindAsync(cancellation).ConfigureAwait(false));
+        }
+
+        _scheduler.Start.StoredName = _jobs.Paths.Scheduler;
+        await _connection.ReadAsync(EtcdRange.Key(_jobs.Paths.Prefix), cancellation).ConfigureAwait(false);
+    }
+
+    private async Task FollowAsync(bool isOpen, CancellationToken stop)
+    {
+        var delay = new RetryDelay(_time);
+        while (!isOpen)
+        {
+            await delay.WaitAsync(stop).ConfigureAwait(false);
+            try
+            {
+                await OpenAsync(stop).ConfigureAwait(false);
+                isOpen = true;
+            }
+            catch (EtcdException exception)
+            {
+                _node.SetFailure(exception.Message);
+            }
+            catch (JobPersistenceException refusal)
+            {
+                // The application has started already. The health check shows the remedy.
+                _node.SetFailure(refusal.Message);
+            }
+        }
+
+        await _jobs.FollowAsync(
+            () =>
+            {
+                _node.Changed();
+                _wakeUp.Update();
+            },
+            stop).ConfigureAwait(false);
+    }
 
     private ValueTask SetActive(bool isActive)
     {

@@ -114,13 +114,18 @@ internal sealed class FiringPlans(
         };
     }
 
-    /// <summary>Whether the trigger has to wait until a running job ends.</summary>
+    /// <summary>Whether the trigger has to wait until a running job ends, or an instance declares it.</summary>
     public static bool IsHeld(JobTransaction jobs, StoredJob job, StoredTrigger trigger, StoredNode node) =>
         (job.IsExclusive && jobs.IsRunning(job.Key)) || IsHeld(jobs.Tables, job, trigger, node);
 
-    /// <summary>Whether the trigger has to wait until a running job ends.</summary>
+    /// <summary>Whether the trigger has to wait until a running job ends, or an instance declares it.</summary>
     public static bool IsHeld(JobTables tables, StoredJob job, StoredTrigger trigger, StoredNode node)
     {
+        if (tables.IsUndeclared(trigger))
+        {
+            return true;
+        }
+
         var running = tables.FiringsOf(job.Key);
         return running.Count > 0 && (job.IsExclusive || running.Any(firing => firing.TriggerKey.Equals(trigger.Key)
             && (trigger.StartsAfterEnd || trigger.Overlap == OverlapPolicy.BufferOne

@@ -2,14 +2,15 @@ using Grpc.Core;
 using Microsoft.Extensions.Logging;
 using Quartz;
 using Sampan.JobStorage;
+using Sampan.Tenants;
 
 namespace Sampan.Jobs;
 
 /// <summary>
-/// Raises an alarm when a job has failed, and ends it after the next success, on any instance. One listener serves one
-/// scheduler.
+/// Raises an alarm when a run of a job has failed or is lost, and ends it after the next success, on any instance. One
+/// object serves one scheduler.
 /// </summary>
-internal sealed class JobAlarms(EtcdConnection cluster, ILogger logger) : IJobListener
+internal sealed class JobAlarms(EtcdConnection cluster, SchedulerStart start, ILogger logger) : IJobListener
 {
     // A job that runs once never succeeds later, so its item stays until an operator ends the alarm.
     private const int ItemsMax = 200;
@@ -25,32 +26,23 @@ internal sealed class JobAlarms(EtcdConnection cluster, ILogger logger) : IJobLi
         JobExecutionException? jobException,
         CancellationToken cancellationToken = default)
     {
-        // Names of schedulers can have characters that names of alarms cannot.
-        var name = AlarmKeys.NameOf($"jobs.{context.Scheduler.SchedulerName}");
-        var job = TenantStamps.Read(context.Trigger, context.JobDetail) is { IsUser: false } tenant
-            ? $"{context.JobDetail.Key}{TenantStamps.SuffixOf(tenant)}"
-            : context.JobDetail.Key.ToString();
-
-        // Quartz runs all inputs of a class as one job. The success of one input does not repair another.
-        if (context.JobDetail.Key.Group is SchedulerConstants.ScheduledJobGroup)
-        {
-            job += $" {(context.RecoveringTriggerKey ?? context.Trigger.Key).Name}";
-        }
-
+        var name = NameOf(start.StoredName);
+        var job = ItemOf(
+            context.JobDetail.Key,
+            TenantStamps.Read(context.Trigger, context.JobDetail),
+            (context.RecoveringTriggerKey ?? context.Trigger.Key).Name);
         try
         {
-            if (jobException is null)
-            {
-                await _alarms.EndAsync(name, job, cancellationToken).ConfigureAwait(false);
-            }
-            else
+            if (jobException is not null)
             {
                 var text = $"The job {job} has failed on {context.Scheduler.SchedulerInstanceId}: "
                     + jobException.GetBaseException().Message;
-                var prefix = new AlarmKeys(cluster.Root).ItemsOf(name);
-                var items = await cluster.ReadAsync(EtcdRange.Prefix(prefix), cancellationToken).ConfigureAwait(false);
-                var item = items.All.Count < ItemsMax || items.Find(prefix + job) is not null ? job : "further jobs";
-                await _alarms.RaiseAsync(name, text, item, cancellationToken).ConfigureAwait(false);
+                var (key, _) = await FindItemAsync(name, job, cancellationToken).ConfigureAwait(false);
+                await _alarms.ChangeAsync(key, text, cancellationToken).ConfigureAwait(false);
+            }
+            else if (context.Outcome is ExecutionOutcome.Succeeded)
+            {
+                await _alarms.EndAsync(name, job, cancellationToken).ConfigureAwait(false);
             }
         }
         catch (EtcdException denial) when (denial.Code is StatusCode.PermissionDenied && jobException is null)
@@ -61,5 +53,59 @@ internal sealed class JobAlarms(EtcdConnection cluster, ILogger logger) : IJobLi
         {
             Log.AlarmFailed(logger, name, exception.Message);
         }
+    }
+
+    /// <summary>
+    /// Raises the alarm for a run whose node is missing. Call it before the firing is deleted, so that another node
+    /// repeats the call if this one crashes. Returns false if one of the keys has changed meanwhile.
+    /// </summary>
+    /// <param name="paths">The keys of the scheduler.</param>
+    /// <param name="firing">The run.</param>
+    /// <param name="trigger">The name of the trigger that first started the run.</param>
+    /// <param name="cancellation">Ends the wait.</param>
+    /// <exception cref="EtcdException">The cluster did not answer.</exception>
+    public async Task<bool> TryRaiseLostAsync(
+        JobPaths paths, StoredFiring firing, string trigger, CancellationToken cancellation)
+    {
+        var name = NameOf(paths.Scheduler);
+        var given = new JobKey(TenantStamps.GivenName(firing.JobKey.Name, firing.Tenant), firing.JobKey.Group);
+        var job = ItemOf(given, firing.Tenant, trigger);
+        var text = $"The job {job} was not completed, because {firing.Instance} stopped or lost its connection.";
+        try
+        {
+            var (key, revision) = await FindItemAsync(name, job, cancellation).ConfigureAwait(false);
+
+            // Once the firing is gone, the job may have run again and ended its alarm.
+            var raise = new EtcdTransaction().Put(key, text, revision)
+                .Require(firing.Path, firing.ModRevision).Require(paths.OfNode(firing.NodeLease), revision: 0);
+            return (await cluster.WriteAsync(raise, cancellation).ConfigureAwait(false)).IsApplied;
+        }
+        catch (EtcdException exception) when (!exception.IsRetryable)
+        {
+            // The recovery must not depend on the right to raise alarms.
+            Log.AlarmFailed(logger, name, exception.Message);
+            return true;
+        }
+    }
+
+    // Names of schedulers can have characters that names of alarms cannot.
+    private static string NameOf(string scheduler) => AlarmKeys.NameOf($"jobs.{scheduler}");
+
+    private static string ItemOf(JobKey job, Tenant? tenant, string trigger)
+    {
+        var item = tenant is { IsUser: false } ? $"{job}{TenantStamps.SuffixOf(tenant)}" : $"{job}";
+
+        // Quartz runs all inputs of a class as one job. The success of one input does not repair another.
+        return job.Group is SchedulerConstants.ScheduledJobGroup ? $"{item} {trigger}" : item;
+    }
+
+    private async Task<(string Key, long Revision)> FindItemAsync(
+        string name, string job, CancellationToken cancellation)
+    {
+        var prefix = new AlarmKeys(cluster.Root).ItemsOf(name);
+        var items = await cluster.ReadAsync(EtcdRange.Prefix(prefix), cancellation).ConfigureAwait(false);
+        var hasRoom = items.All.Count < ItemsMax || items.Find(prefix + job) is not null;
+        var key = prefix + (hasRoom ? job : "further jobs");
+        return (key, items.Find(key)?.ModRevision ?? 0);
     }
 }

@@ -59,7 +59,7 @@ internal sealed class JobEditor(EtcdConnection connection, TimeProvider time)
     /// <summary>Resumes a trigger. Returns false if it is not paused.</summary>
     /// <exception cref="EtcdException">The cluster refused the request or did not answer.</exception>
     public Task<bool> ResumeAsync(ScheduledJob trigger, CancellationToken cancellation) =>
-        ChangeAsync(trigger, (jobs, key) => PausePlans.ResumeTrigger(jobs, key, misfires: null), cancellation);
+        ChangeAsync(trigger, Resume, cancellation);
 
     /// <summary>Deletes a trigger, and a job that is not durable with its last one. Returns whether it did.</summary>
     /// <exception cref="EtcdException">The cluster refused the request or did not answer.</exception>
@@ -97,6 +97,24 @@ internal sealed class JobEditor(EtcdConnection connection, TimeProvider time)
         }
     }
 
+    // An undeclared trigger becomes one that fires without a declaration.
+    private static bool Resume(JobTransaction jobs, TriggerKey key)
+    {
+        if (jobs.Find(key) is { Status: TriggerStatus.Waiting or TriggerStatus.Paused } trigger
+            && jobs.Tables.IsUndeclared(trigger))
+        {
+            jobs.PutNew(trigger.With(TriggerStatus.Waiting));
+            return true;
+        }
+
+        return PausePlans.ResumeTrigger(jobs, key, misfires: null);
+    }
+
+    private static TriggerState StateOf(JobTables tables, StoredTrigger trigger) =>
+        trigger.Status == TriggerStatus.Waiting && tables.IsUndeclared(trigger)
+            ? TriggerState.Paused
+            : JobQueries.StateOf(tables, trigger);
+
     private static List<ScheduledJob> List(string scheduler, JobTables tables, HashSet<StoredTrigger> undeclared) =>
     [
         .. tables.All<StoredTrigger>().Select(trigger => new ScheduledJob
@@ -104,7 +122,7 @@ internal sealed class JobEditor(EtcdConnection connection, TimeProvider time)
             Scheduler = scheduler,
             TriggerKey = trigger.Key,
             JobKey = trigger.JobKey,
-            State = $"{JobQueries.StateOf(tables, trigger)}".ToLowerInvariant(),
+            State = $"{StateOf(tables, trigger)}".ToLowerInvariant(),
             Tenant = tables.TenantOf(trigger),
             IsUndeclared = undeclared.Contains(trigger),
             Next = trigger.Next,

@@ -1,7 +1,6 @@
 using Grpc.Core;
 using Quartz;
 using Sampan.Connections;
-using Sampan.JobHistories;
 using Sampan.JobStorage;
 
 namespace Sampan.Jobs;
@@ -14,7 +13,7 @@ internal sealed class JobNode(
     JobDatabase jobs,
     EtcdSharedSession sessions,
     RunningJobs running,
-    JobHistory history,
+    RunReports reports,
     TimeProvider time,
     SchedulerServices scheduler)
 {
@@ -151,7 +150,7 @@ internal sealed class JobNode(
             {
                 await JoinAsync(stop).ConfigureAwait(false);
                 await RecoverAsync(stop).ConfigureAwait(false);
-                jobs.Read(Declarations.Describe);
+                jobs.Read(Declarations.LogUndeclared);
                 SetFailure(null);
                 delay.Reset();
                 await _work.WaitAsync(stop).ConfigureAwait(false);
@@ -350,12 +349,18 @@ internal sealed class JobNode(
         foreach (var firing in found)
         {
             var isOwn = firing.NodeLease == lease;
+            if (!isOwn && !await reports.TryRaiseLostAsync(firing, stop).ConfigureAwait(false))
+            {
+                _work.Set();
+                continue;
+            }
+
             var (_, isRestarted) = await jobs.ChangeAsync(
                 transaction => RecoveryPlans.Recover(transaction, firing, isOwn, time), isVerified: false, stop)
                 .ConfigureAwait(false);
             if (isRestarted is not null && !isOwn)
             {
-                history.Add(JobRun.OfLost(firing));
+                reports.AddLost(firing);
             }
 
             if (isRestarted == true)

@@ -50,6 +50,6 @@ internal static partial class Log
     [LoggerMessage(16013, LogLevel.Warning, "the trigger {Trigger} is left to other instances: {Reason}")]
     public static partial void TriggerLeft(ILogger logger, string trigger, string reason);
 
-    [LoggerMessage(16015, LogLevel.Warning, "the schedule needs attention: {Problem}")]
-    public static partial void ScheduleWrong(ILogger logger, string problem);
+    [LoggerMessage(16016, LogLevel.Information, "the trigger {Trigger} is paused: no running instance declares it")]
+    public static partial void TriggerUndeclared(ILogger logger, string trigger);
 }

@@ -61,6 +61,7 @@ internal sealed class PlannedFiring(StoredFiring document, StoredJob job, IJobDe
             Trigger = stored,
             JobDetail = ended.JobDetail.With(job.Key, job.Tenant),
             Instruction = ended.Instruction,
+            Outcome = ended.Outcome,
         };
     }
 }

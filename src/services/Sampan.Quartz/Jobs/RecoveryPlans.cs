@@ -12,13 +12,24 @@ internal static class RecoveryPlans
         [.. tables.Firings.Where(firing => tables.Find(paths.OfNode(firing.NodeLease)) is null)];
 
     /// <summary>
-    /// Whether an interrupted job has to be started again, because its node was lost. Its end is then not that of its
+    /// Whether an interrupted job is left to the recovery, because its node was lost. Its end is then not that of its
     /// work, and must not be stored. The node's record can still exist, because a node gives up its session early.
     /// </summary>
-    public static bool IsDue(JobTransaction jobs, JobKey key, string id) => jobs.Tables.FiringsOf(key).Any(firing =>
-        string.Equals(firing.Id, id, StringComparison.Ordinal)
-        && (firing.InterruptRequested is null || jobs.Find<StoredNode>(jobs.Paths.OfNode(firing.NodeLease)) is null)
-        && jobs.Find(key)?.RequestsRecovery == true);
+    public static bool IsDue(JobTransaction jobs, TriggeredJobCompleteContext ended, string id)
+    {
+        var job = ended.JobDetail.Key;
+        var firing = jobs.Tables.FiringsOf(job).FirstOrDefault(
+            firing => string.Equals(firing.Id, id, StringComparison.Ordinal));
+        if (firing is null)
+        {
+            return false;
+        }
+
+        var isLost = firing.InterruptRequested is null
+            || jobs.Find<StoredNode>(jobs.Paths.OfNode(firing.NodeLease)) is null;
+        var isUnfinished = ended.Outcome is ExecutionOutcome.Cancelled || jobs.Find(job)?.RequestsRecovery == true;
+        return isLost && isUnfinished;
+    }
 
     /// <summary>
     /// Deletes a firing and, if the job requests it, adds a trigger that starts the job again. Returns whether it did;

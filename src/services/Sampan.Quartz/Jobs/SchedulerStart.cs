@@ -25,6 +25,12 @@ internal sealed class SchedulerStart : ISchedulerPlugin
     private bool _isComplete;
     private string? _failure;
 
+    /// <summary>Whether the scheduler has the name of its service because the application has stated none.</summary>
+    public bool IsNamedByDefault { get; set; }
+
+    /// <summary>The name under which the cluster stores the scheduler. It is set before any job starts.</summary>
+    public string StoredName { get; set; } = string.Empty;
+
     /// <summary>Whether the jobs of the program are stored, or never will be.</summary>
     public bool IsComplete
     {

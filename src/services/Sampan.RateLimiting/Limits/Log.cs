@@ -23,9 +23,10 @@ internal static partial class Log
     [LoggerMessage(18005, LogLevel.Error, "endpoints reject their requests with the status 503: {Reason}")]
     public static partial void NoRule(ILogger logger, string reason);
 
-    [LoggerMessage(18006, LogLevel.Warning, "the quota {Quota} rejects new partitions, because it has {Partitions}")]
-    public static partial void Crowded(ILogger logger, string quota, int partitions);
-
     [LoggerMessage(18007, LogLevel.Error, "the quota {Quota} starts with its last valid rule: {Reason}")]
     public static partial void EarlierRule(ILogger logger, string quota, string reason);
+
+    [LoggerMessage(
+        18008, LogLevel.Warning, "the quota {Quota} has many partitions, and cannot use the key-value store: {Reason}")]
+    public static partial void NoKeyValues(ILogger logger, string quota, string reason);
 }

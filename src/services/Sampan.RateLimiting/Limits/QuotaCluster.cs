@@ -11,6 +11,7 @@ internal sealed class QuotaCluster(
     EtcdSharedSession session,
     EtcdLockProvider locks,
     QuotaClock clock,
+    KeyValueCounts keyValues,
     ILogger logger)
 {
     private static readonly TimeSpan _warningInterval = TimeSpan.FromSeconds(10);
@@ -33,6 +34,9 @@ internal sealed class QuotaCluster(
 
     /// <summary>The connection.</summary>
     public EtcdConnection Connection => connection;
+
+    /// <summary>The records in the key-value store.</summary>
+    public KeyValueCounts KeyValues => keyValues;
 
     /// <summary>The session of the process.</summary>
     public EtcdSharedSession Session => session;

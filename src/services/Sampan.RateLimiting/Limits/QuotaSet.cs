@@ -21,6 +21,7 @@ internal sealed class QuotaSet : IHealthCheck, IAsyncDisposable
     private readonly EtcdConnection _connection;
     private readonly EtcdSharedSession _session;
     private readonly EtcdLockProvider _locks;
+    private readonly KeyValueCounts _keyValues;
     private readonly string _application;
     private readonly ILogger _logger;
 
@@ -42,6 +43,7 @@ internal sealed class QuotaSet : IHealthCheck, IAsyncDisposable
         (_section, _connection, _logger) = (section, connection, logger);
         _application = application;
         Clock = new QuotaClock(connection);
+        _keyValues = new KeyValueCounts(connection, Clock);
         _session = new EtcdSharedSession(connection, _sessionTtl);
         _locks = new EtcdLockProvider(locks, _session);
         connection.Meter.CreateObservableGauge(
@@ -97,8 +99,7 @@ internal sealed class QuotaSet : IHealthCheck, IAsyncDisposable
         {
             var problem = _required.Where(name => !_limiters.ContainsKey(name)).Select(DescribeMissing)
                 .Concat(_restored.Select(name => $"The quota \"{name}\" has its last valid rule. {_mistakes[name]}"))
-                .Concat(All.Where(limiter => limiter.IsCrowded)
-                    .Select(limiter => $"The quota \"{limiter.Name}\" rejects new partitions. Raise Partitions."))
+                .Concat(All.Select(limiter => limiter.Problem).OfType<string>())
                 .FirstOrDefault();
             return Task.FromResult(problem is null ? HealthCheckResult.Healthy() : HealthCheckResult.Degraded(problem));
         }
@@ -167,7 +168,11 @@ internal sealed class QuotaSet : IHealthCheck, IAsyncDisposable
     }
 
     /// <inheritdoc/>
-    public ValueTask DisposeAsync() => _session.DisposeAsync();
+    public ValueTask DisposeAsync()
+    {
+        _keyValues.Dispose();
+        return _session.DisposeAsync();
+    }
 
     /// <summary>Returns why a program could not start with these rules, or null.</summary>
     public static string? FindMistake(IConfigurationSection rules)
@@ -212,7 +217,7 @@ internal sealed class QuotaSet : IHealthCheck, IAsyncDisposable
         + "Set PerSecond, or Permits and Window.";
 
     private QuotaCluster ClusterOf(string name) =>
-        new(name.ToLowerInvariant(), _connection, _session, _locks, Clock, _logger);
+        new(name.ToLowerInvariant(), _connection, _session, _locks, Clock, _keyValues, _logger);
 
     // Returns the limiter if it is new.
     private IEnumerable<QuotaRateLimiter> Use(string name, QuotaOptions rule)

@@ -6,7 +6,8 @@ namespace Sampan.Inbox;
 /// <summary>Executes one call in the key-value store, by the same rules as the inbox of a SQL database.</summary>
 /// <remarks>
 /// The transaction of the work also reads and writes the key <c>PREFIX STEP/ID[/TENANT]</c>. Its value has four lines:
-/// the format (1), the state, the tenant with its identity, and the JSON of the result.
+/// the format (1), the state, the tenant with its identity, and the JSON of the result. Its
+/// <see cref="InboxOwner"/> is in the same key with <c>/@owner</c>, and other owners append their suffix instead.
 /// </remarks>
 internal sealed class KeyInbox(
     SagaCall call, KeyValueStore store, string prefix, TimeSpan retention, Func<KeyTransaction, Task<SagaAnswer>> work)
@@ -20,6 +21,9 @@ internal sealed class KeyInbox(
     private readonly DateTimeOffset _now = store.Time.GetUtcNow();
     private bool _isRenewed;
     private string? _refusal;
+
+    /// <summary>The owner of the call; null if it is unknown.</summary>
+    public InboxOwner? Owner { get; init; }
 
     /// <summary>Where the call is recorded.</summary>
     public InboxPlace Place => new(KeyOf(call.Step), store);
@@ -59,6 +63,9 @@ internal sealed class KeyInbox(
     private static SagaAnswer DoneWith(string? json) =>
         string.IsNullOrEmpty(json) ? SagaAnswer.Done : SagaAnswer.DoneWithJson(_ => json);
 
+    // No tenant has this name, because its '@' would be escaped.
+    private static string OwnerKeyOf(string key) => $"{key}/@owner";
+
     // The saga repeats refused undos and final steps, so these may take effect later. Other refusals are stored by the
     // next transaction, unless a copy of the call has succeeded meanwhile.
     private SagaAnswer? Refuse(string reason)
@@ -71,32 +78,36 @@ internal sealed class KeyInbox(
     private async Task<SagaAnswer?> TryAsync(KeyTransaction keys)
     {
         LastTransaction = keys;
-        var found = await keys.GetAsync(KeyOf(call.Step)).ConfigureAwait(false);
-        var (state, result) = Parse(found);
-        if (state is not null && !_isRenewed && found?.ExpiresAt < _now + retention)
+        var record = await FindAsync(keys, call.Step).ConfigureAwait(false);
+        var (state, result) = Parse(record.Found);
+        if (state is not null && !_isRenewed && record.Found?.ExpiresAt < _now + retention)
         {
             // This commits without the work, so the key also outlasts an undo that fails for weeks.
             _isRenewed = true;
-            Write(keys, state, result);
+            Write(keys, record, state, result);
             return null;
         }
 
         switch (state, call.IsUndo)
         {
             case (null, false) when _refusal is not null:
-                Write(keys, Refused);
+                Write(keys, record, Refused);
                 return SagaAnswer.Refused(_refusal);
             case (null, false):
-                return await WorkAsync(keys, Done).ConfigureAwait(false);
+                return await WorkAsync(keys, record, Done).ConfigureAwait(false);
+            case (null, true) when record.DoneBy is { } other:
+                throw new InvalidOperationException(
+                    $"{other.DescribeUnclearUndo(call)} If you have renamed the service, pass inboxPrefix: "
+                    + $"\"{prefix}\" to AddTransactions. Otherwise, undo the step in that service first.");
             case (null, true):
                 // The undo of a step that has not run. This key also refuses the step if it arrives later.
                 RequireRecent();
-                Write(keys, Undone);
+                Write(keys, record, Undone);
                 return SagaAnswer.Done;
             case (Done, true):
                 // Only a saga that was restored from a backup can cancel a confirmed reservation.
-                return await keys.GetAsync(KeyOf($"{call.Step}.confirm")).ConfigureAwait(false) is null
-                    ? await WorkAsync(keys, Undone).ConfigureAwait(false)
+                return (await FindAsync(keys, $"{call.Step}.confirm").ConfigureAwait(false)).Found is null
+                    ? await WorkAsync(keys, record, Undone).ConfigureAwait(false)
                     : SagaAnswer.Refused($"The step {call.Step} is confirmed.");
             case (Done, false) or (_, true):
                 return DoneWith(result);
@@ -105,10 +116,34 @@ internal sealed class KeyInbox(
         }
     }
 
-    private async Task<SagaAnswer> WorkAsync(KeyTransaction keys, string state)
+    private async Task<Record> FindAsync(KeyTransaction keys, string step)
+    {
+        var key = KeyOf(step);
+        var first = await keys.GetAsync(key).ConfigureAwait(false);
+        var state = Parse(first).State;
+        if (state is null || Owner is null)
+        {
+            return new Record(key, first) { IsFirst = state is null };
+        }
+
+        var named = await keys.GetAsync(OwnerKeyOf(key)).ConfigureAwait(false);
+        if (InboxOwner.Parse(named?.Value.ToString()) is not { } other || !Owner.IsOtherThan(other))
+        {
+            return new Record(key, first) { Kept = [named] };
+        }
+
+        var own = $"{key}/{Owner.Suffix}";
+        return new Record(own, await keys.GetAsync(own).ConfigureAwait(false))
+        {
+            Kept = [first, named],
+            DoneBy = state is Done ? other : null,
+        };
+    }
+
+    private async Task<SagaAnswer> WorkAsync(KeyTransaction keys, Record record, string state)
     {
         var result = call.WriteResult(await work(keys).ConfigureAwait(false));
-        Write(keys, state, result);
+        Write(keys, record, state, result);
         return DoneWith(result);
     }
 
@@ -128,9 +163,21 @@ internal sealed class KeyInbox(
         $"{prefix}{Uri.EscapeDataString(step)}/{Uri.EscapeDataString(call.Saga)}"
         + (call.IdOwner is { } tenant ? $"/{Uri.EscapeDataString(tenant.Name)}" : string.Empty);
 
-    private void Write(KeyTransaction keys, string state, string? result = null) => keys.Write(
-        KeyWrite.Put(KeyOf(call.Step), $"1\n{state}\n{Uri.EscapeDataString($"{call.IdOwner}")}\n{result}")
-            .ExpireAfter(retention + _margin));
+    private void Write(KeyTransaction keys, Record record, string state, string? result = null)
+    {
+        var life = retention + _margin;
+        var value = $"1\n{state}\n{Uri.EscapeDataString($"{call.IdOwner}")}\n{result}";
+        keys.Write(KeyWrite.Put(record.Key, value).ExpireAfter(life));
+        if (record.IsFirst && Owner is not null)
+        {
+            keys.Write(KeyWrite.Put(OwnerKeyOf(record.Key), Owner.Write()).ExpireAfter(life));
+        }
+
+        foreach (var kept in record.Kept.OfType<KeyValue>().Where(one => one.ExpiresAt < _now + life))
+        {
+            keys.Write(KeyWrite.Put(kept.Key, kept.Value).ExpireAfter(life));
+        }
+    }
 
     // The key of a deleted tenant does not count for a new one with the same name.
     private (string? State, string? Result) Parse(KeyValue? found) => found?.Value.ToString().Split('\n', 4) switch
@@ -141,7 +188,20 @@ internal sealed class KeyInbox(
                 ? default
                 : (state, result),
         _ => throw new InvalidOperationException(
-            $"The key {KeyOf(call.Step)} is not a record of the inbox, so it is unknown whether the call has taken "
+            $"The key {found?.Key} is not a record of the inbox, so it is unknown whether the call has taken "
             + "effect. If it has not, delete the key."),
     };
+
+    // The key in which the owner of the call records a step, and its value.
+    private sealed record Record(string Key, KeyValue? Found)
+    {
+        // Whether no call has the plain key yet.
+        public bool IsFirst { get; init; }
+
+        // The keys through which a later call finds this one, so they must not expire before it.
+        public KeyValue?[] Kept { get; init; } = [];
+
+        // The other owner whose step with the plain key is done.
+        public InboxOwner? DoneBy { get; init; }
+    }
 }

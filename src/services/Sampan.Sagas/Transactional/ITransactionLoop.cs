@@ -1,4 +1,5 @@
 using System.Data;
+using Sampan.Inbox;
 
 namespace Sampan.Transactional;
 
@@ -17,4 +18,10 @@ internal interface ITransactionLoop
     /// Returns the answer of the code, or the answer that the inbox has recorded for an earlier call.
     /// </summary>
     Task<SagaAnswer> RunAsync(UnitOfWork work, CancellationToken stop);
+
+    /// <summary>
+    /// Records a group in the inbox before its first message. Throws a <see cref="RenamedServiceException"/> if the
+    /// inbox refuses it. It creates no table.
+    /// </summary>
+    Task RecordAsync(DerivedGroup group, CancellationToken stop);
 }

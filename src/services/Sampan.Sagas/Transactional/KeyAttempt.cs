@@ -7,7 +7,7 @@ internal sealed class KeyAttempt(KeyTransaction keys, KeyOrders orders) : Runnin
     private readonly Lock _gate = new();
     private readonly List<Action> _afterCommit = [];
     private readonly List<Bytes> _orderKeys = [];
-    private readonly Dictionary<(string Topic, string Id), byte[]?> _values = [];
+    private readonly Dictionary<(string Topic, string Id, string? Type), byte[]?> _values = [];
 
     /// <summary>The transaction.</summary>
     public KeyTransaction Keys => keys;
@@ -41,11 +41,11 @@ internal sealed class KeyAttempt(KeyTransaction keys, KeyOrders orders) : Runnin
     public Task<bool> TryAddAsync(Action afterCommit) => TryRunAsync(() => _afterCommit.Add(afterCommit));
 
     /// <summary>Notes the value of a message with an ID. Returns false if the ID already has another value.</summary>
-    public bool TryClaimId(string topic, string id, byte[]? value)
+    public bool TryClaimId((string Topic, string Id, string? Type) message, byte[]? value)
     {
         lock (_gate)
         {
-            return _values.TryAdd((topic, id), value) || _values[(topic, id)].AsSpan().SequenceEqual(value);
+            return _values.TryAdd(message, value) || _values[message].AsSpan().SequenceEqual(value);
         }
     }
 

@@ -115,7 +115,7 @@ internal sealed class KeyOrders(IServiceProvider services, string inboxPrefix) :
 
         async Task ScanOnceAsync()
         {
-            var found = await Store.ScanKeysAsync(PrefixOf(saga), cancellation: stop).ToListAsync(stop)
+            var found = await Store.ScanKeysAsync(PrefixOf(saga), ReadConsistency.PageByPage, stop).ToListAsync(stop)
                 .ConfigureAwait(false);
             foreach (var keys in found.Where(seen.Contains).Chunk(ConcurrencyMax))
             {

@@ -5,8 +5,10 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Http;
 using Microsoft.Extensions.Http.Resilience;
+using Microsoft.Extensions.Options;
 using Sampan;
 using Sampan.Calls;
+using Sampan.Claims;
 using Sampan.Connections;
 using Sampan.Hosts;
 using Sampan.Telemetry;
@@ -67,6 +69,8 @@ public static class SampanServicesExtensions
             .AddSingleton<IHttpMessageHandlerBuilderFilter, ServiceDiscoveryFilter>()
             .AddSampanDiscovery(options => settings.Apply(discovery = options))
             .AddHttpClient();
+        builder.Services.AddHostedService(provider => new NameClaims(
+            session.Connection, service, provider.GetRequiredService<IOptions<DeclaredNames>>().Value));
         if (settings.SafeRetriesOnly)
         {
             builder.Services.PostConfigureAll<HttpStandardResilienceOptions>(SafeRetries.Apply);
@@ -78,6 +82,8 @@ public static class SampanServicesExtensions
             var requests = provider.GetRequiredService<IHttpContextAccessor>();
             return new RequestScope(() => requests.HttpContext?.RequestServices);
         });
+
+        builder.Services.AddHostedService(provider => new ValidatedOptions(builder.Services, provider));
 
         // The host notifies the last service first. So health checks fail before the program drains.
         builder.Services.AddSingleton<StoppingCheck>()

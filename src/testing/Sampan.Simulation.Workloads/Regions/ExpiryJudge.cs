@@ -1,4 +1,5 @@
 using Sampan.Base;
+using Sampan.MultiRaft.Abstractions;
 using Sampan.Simulation.Checks;
 
 namespace Sampan.Simulation.Regions;
@@ -30,8 +31,8 @@ internal sealed class ExpiryJudge(KeyValueStore store, RegionChecker checker, Pr
             return;
         }
 
-        var found = await store.ScanKeysAsync("f-").Select(key => key.ToString()).ToListAsync()
-            .ConfigureAwait(false);
+        var found = await store.ScanKeysAsync("f-", ReadConsistency.PageByPage).Select(key => key.ToString())
+            .ToListAsync().ConfigureAwait(false);
         if ((_expired.Find(found.Contains) ?? _lasting.Find(key => !found.Contains(key))) is { } wrong)
         {
             throw new SimulationFailedException($"the key {wrong} has returned, or expired without a reason (I-101)");

@@ -163,7 +163,8 @@ internal sealed class RegionUser(KeyValueStore store, RegionHistory history, Prn
     private async ValueTask<int> ReadRangeAsync(string from, string to, Dictionary<string, string> found)
     {
         var last = string.Empty;
-        await foreach (var (key, value, _) in store.ScanAsync(from, to).ConfigureAwait(false))
+        var scan = store.ScanAsync(from, to, ReadConsistency.PageByPage);
+        await foreach (var (key, value, _) in scan.ConfigureAwait(false))
         {
             var name = key.ToString();
             if (string.CompareOrdinal(last, name) >= 0)

@@ -56,7 +56,7 @@ internal sealed partial class BankCaller
         var isSnapshot = prng.Chance(3, 4);
         var call = bank.Begin(bank.ListBetween(range.From, range.To), []);
         var reading = isSnapshot
-            ? ScanAsync(range, ReadConsistency.Snapshot)
+            ? ScanAsync(range, ReadConsistency.Linearizable)
             : store.TransactAsync(_ => ScanAsync(range, ReadConsistency.Linearizable));
         if (await RecordAsync(call, reading).ConfigureAwait(false) is not { } values)
         {

@@ -54,14 +54,18 @@ internal sealed partial class BankCaller(
         async Task<Values?> ReadAsync() => ValuesOf([await store.GetAsync(key).ConfigureAwait(false)]);
     }
 
-    // A scan shows each key at its own time, so one key is judged.
+    // Such a scan shows each key at its own time, so one key is judged.
     private Task<Values?> ScanAsync(string key)
     {
         return RecordAsync(bank.Begin([key], []), ReadAsync());
 
-        async Task<Values?> ReadAsync() => ValuesOf(
-            await (prng.Chance(1, 2) ? store.ScanAsync(key) : store.ScanBackAsync(key)).ToListAsync()
-                .ConfigureAwait(false));
+        async Task<Values?> ReadAsync()
+        {
+            var scan = prng.Chance(1, 2)
+                ? store.ScanAsync(key, ReadConsistency.PageByPage)
+                : store.ScanBackAsync(key, ReadConsistency.PageByPage);
+            return ValuesOf(await scan.ToListAsync().ConfigureAwait(false));
+        }
     }
 
     private async Task SumAsync()

@@ -35,7 +35,7 @@ internal sealed class BusyCaller(KeyValueStore store, BusyKeys keys, TimeProvide
         var check = keys.BeginRead("a read", [key]);
         List<KeyValue?> found = prng.Chance(2, 3)
             ? [await store.GetAsync(key).ConfigureAwait(false)]
-            : [.. await store.ScanAsync(key).ToListAsync().ConfigureAwait(false)];
+            : [.. await store.ScanAsync(key, ReadConsistency.PageByPage).ToListAsync().ConfigureAwait(false)];
         check(found.OfType<KeyValue>().Select(FoundOf));
     }
 

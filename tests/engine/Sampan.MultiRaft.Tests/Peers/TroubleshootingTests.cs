@@ -31,6 +31,28 @@ public sealed class TroubleshootingTests
     }
 
     [Fact]
+    public void A_server_with_the_certificate_of_another_host_cannot_become_an_added_member()
+    {
+        var (one, added) = (new TestStore(1, incarnation: 100), new TestStore(3, incarnation: 100));
+        one.Bootstrap(new GroupId(1), Configuration.Of([new(new(1), one.Id), new(new(3), added.Id)], []));
+        var stranger = new TestStore(3, incarnation: 666).Table.View.Greet(one.Id);
+        var reply = new Reply();
+        one.Table.Decide(stranger with { HasForeignCertificate = true }, reply);
+        TroubleshootingPage.Explains("is not valid for the host that", "correct its certificate", reply.Reason);
+        Assert.Equal(0, one.UnderWay);
+        Assert.True(one.Meet(added));
+    }
+
+    [Fact]
+    public void A_member_that_has_moved_is_accepted_with_the_certificate_of_its_new_host()
+    {
+        var reply = new Reply();
+        _one.Table.Decide(_two.Table.View.Greet(_one.Id) with { HasForeignCertificate = true }, reply);
+        _one.PersistAll();
+        Assert.True(reply.IsAccepted);
+    }
+
+    [Fact]
     public void An_unknown_store_is_refused_until_its_address_or_data_directory_is_correct()
     {
         var reply = _one.Ask(new TestStore(4, incarnation: 100));

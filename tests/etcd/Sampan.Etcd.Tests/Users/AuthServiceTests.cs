@@ -170,6 +170,29 @@ public sealed class AuthServiceTests
         }
     }
 
+    /// <summary>etcd's Go client adds all watchers to one stream, which has the token of its first watcher.</summary>
+    [Fact]
+    public async Task An_open_stream_takes_watchers_after_its_token_has_expired_but_not_after_a_new_password()
+    {
+        const string Refusal = "rpc error: code = Unauthenticated desc = etcdserver: invalid auth token";
+        var root = await EnableAsync();
+        using var open = _services.Watch(("token", root));
+        await open.CreateAsync(new WatchCreateRequest { Key = Utf8("a") });
+        Assert.False((await open.ReadAsync()).Canceled);
+
+        _services.Advance(TimeSpan.FromMinutes(5));
+        await open.CreateAsync(new WatchCreateRequest { Key = Utf8("b") });
+        Assert.False((await open.ReadAsync()).Canceled);
+        using var late = _services.Watch(("token", root));
+        Assert.Equal((GrpcStatusCode.Unauthenticated, "etcdserver: invalid auth token"), await late.EndAsync());
+
+        var change = new AuthUserChangePasswordRequest { Name = "root", Password = "other" };
+        await CallAsync<AuthUserChangePasswordResponse>(
+            "Auth/UserChangePassword", change, await LogInAsync("root", "secret"));
+        await open.CreateAsync(new WatchCreateRequest { Key = Utf8("c") });
+        Assert.Equal(Refusal, (await open.ReadAsync()).CancelReason);
+    }
+
     /// <summary>Clients with a user and a password continue without a token after exactly this error.</summary>
     [Fact]
     public async Task Clients_without_a_password_continue_while_authentication_is_off()

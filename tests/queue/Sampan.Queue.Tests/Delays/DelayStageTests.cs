@@ -71,6 +71,16 @@ public sealed class DelayStageTests : IDisposable
         Assert.Equal(Start, DelayedTopic.FindDueTime(message));
     }
 
+    [Theory]
+    [InlineData("delay=1M", 60_001L)]
+    [InlineData("delay=24:00:00", 2_073_600_001L)]
+    public void A_delay_with_two_meanings_is_refused_but_delivered_if_it_is_already_stored(string header, long due)
+    {
+        var message = MessageOf("a", header);
+        Assert.NotNull(DelayAdmission.FindProblem(message, Orders));
+        Assert.Equal(Start + due, DelayedTopic.FindDueTime(message));
+    }
+
     [Fact]
     public void A_wrong_partition_and_a_large_message_are_refused()
     {

@@ -1,3 +1,4 @@
+using Sampan.MultiRaft.Abstractions;
 using Sampan.Regions.Machine.Transactions;
 using Sampan.Regions.Transactions;
 using Sampan.Routing;
@@ -71,6 +72,8 @@ internal sealed class ThreeRegions
         }
     }
 
-    public async Task<string> ListAsync() =>
-        string.Join(' ', await Store.ScanAsync(string.Empty).Select(one => $"{one.Key}={one.Value}").ToListAsync());
+    /// <summary>Lists all keys without a snapshot, whose steps would meet the delays of the test.</summary>
+    public async Task<string> ListAsync() => string.Join(
+        ' ',
+        await Store.ScanAsync("", ReadConsistency.PageByPage).Select(one => $"{one.Key}={one.Value}").ToListAsync());
 }

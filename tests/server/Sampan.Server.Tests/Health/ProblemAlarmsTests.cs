@@ -27,6 +27,7 @@ public sealed class ProblemAlarmsTests
     [InlineData("member_failed", "cluster.members/b", 60)]
     [InlineData("part_missing", "cluster.regions/placement", 60)]
     [InlineData("outbox_blocked", "cluster.outbox/b", 60)]
+    [InlineData("messages_overdue", "cluster.retention/b", 60)]
     [InlineData("keys_blocked", "cluster.regions/placement", 60)]
     [InlineData("etcd_alarm", "cluster.space/quota", 0)]
     [InlineData("quota", "cluster.space/quota", 0)]

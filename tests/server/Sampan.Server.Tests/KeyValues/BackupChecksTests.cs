@@ -19,6 +19,29 @@ public sealed class BackupChecksTests
             await checks.FindChangesAsync(new HashSet<string>(StringComparer.Ordinal), CancellationToken.None));
     }
 
+    [Theory]
+    [InlineData(null, 25, false, false)]
+    [InlineData(null, 26, false, true)]
+    [InlineData(null, 0, true, true)]
+    [InlineData(null, null, false, false)]
+    [InlineData(null, null, true, false)]
+    [InlineData("9999-12-31 23:59:59Z", 99, true, false)]
+    public async Task Several_members_expect_a_backup_without_a_setting(
+        string? due, int? hours, bool wasRaised, bool isRaised)
+    {
+        const string Alarm = "/sampan/alarms/cluster.backup/missing";
+        var checks = new BackupChecks((_, _) => Task.FromResult(due), new ManualTime())
+        {
+            ExpectedFor = () => hours * TimeSpan.FromHours(1),
+        };
+
+        var changes = await checks.FindChangesAsync(
+            new HashSet<string>(wasRaised ? [Alarm] : [], StringComparer.Ordinal), CancellationToken.None);
+
+        Assert.Equal(
+            wasRaised == isRaised ? [] : [(Alarm, isRaised)], changes.Select(one => (one.Key, one.Value.Length > 0)));
+    }
+
     [Fact]
     public async Task An_overdue_backup_or_a_wrong_time_is_an_alarm()
     {

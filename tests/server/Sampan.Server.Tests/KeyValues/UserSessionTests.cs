@@ -12,7 +12,6 @@ using Sampan.Protocol.Etcd;
 using Sampan.Robustness.Tests.Transactions;
 using Sampan.Server.KeyValues;
 using Sampan.Server.Options;
-using Sampan.Server.Tests.Health;
 using Sampan.TestClusters;
 using Sampan.TestSupport;
 using Sampan.Wire;
@@ -25,6 +24,7 @@ public sealed class UserSessionTests : IDisposable
     private const ulong Placement = 1UL << 32;
     private const ulong Region = Placement + 1;
     private const byte UnknownSession = 3;
+    private const byte DescribeKind = 3;
 
     private readonly string _folder = Directory.CreateTempSubdirectory("sampan-sessions-").FullName;
 
@@ -124,7 +124,6 @@ public sealed class UserSessionTests : IDisposable
         await using var store = await new TestStore(TestStore.OptionsOf(1, _folder)[0]).StartAsync();
         await AddUsersAsync(store, ("alice/r", Permission.Types.Type.Read), ("alice/w", Permission.Types.Type.Write));
         using var root = Connect(store, "root");
-        Assert.False(await AreBoundariesReportedAsync());
         await TwoRegions.SplitAsync(root, "b");
         (string Key, Update Update, KeyWrite Write, bool IsAllowed)[] cases =
         [
@@ -163,10 +162,42 @@ public sealed class UserSessionTests : IDisposable
         var refusal = await Assert.ThrowsAsync<RpcException>(
             () => ProposeAsync(store, "bob", Resolve(3 * microseconds)));
         Assert.Contains("root, because the write has a revision above", refusal.Message, StringComparison.Ordinal);
-        await HealthCalls.UntilAsync(store, "/problems", "boundaries_readable");
+    }
 
-        async Task<bool> AreBoundariesReportedAsync() =>
-            (await store.Server.Cluster.ReadProblemsAsync(default)).Any(one => one.Code is "boundaries_readable");
+    [Fact]
+    [Trait("Level", "Slow")]
+    public async Task User_sees_only_its_own_keys_in_routes_and_answers()
+    {
+        await using var store = await new TestStore(TestStore.OptionsOf(1, _folder)[0]).StartAsync();
+        await AddUsersAsync(store);
+        using var root = Connect(store, "root");
+        await TwoRegions.SplitAsync(root, "alice/secret");
+        var routes = ByteString.CopyFromUtf8("\u0001\u000bread-routes{\"Since\":0}");
+        var describe = ByteString.CopyFrom(1, 2, 1, DescribeKind);
+        var encoded = Convert.ToBase64String("alice/secret"u8);
+
+        foreach (var user in (string[])["alice", "bob"])
+        {
+            var session = BinaryPrimitives.ReadUInt64LittleEndian((await ProposeAsync(store, user, [1])).AsSpan(1));
+            var refused = await ProposeAsync(store, user, Put(session, number: 1, $"{user}/z", "1"));
+            var batch = new BatchRequest();
+            batch.Items.Add(new BatchItem { Group = Region, Request = describe, IsQuery = true });
+            var described = await CallAsync<BatchRequest, BatchResponse>(store, user, "Groups/Batch", batch);
+            var read = await CallAsync<ReadRequest, ReadResponse>(
+                store, user, "Groups/Read", new() { Group = Placement, Query = routes });
+            bool[] seen =
+            [
+                refused.AsSpan().IndexOf("secret"u8) >= 0, described.Answers[0].Result.Span.IndexOf("secret"u8) >= 0,
+                read.Answer.ToStringUtf8().Contains(encoded, StringComparison.Ordinal),
+            ];
+            Assert.All(seen, isSeen => Assert.Equal(user is "alice", isSeen));
+        }
+
+        // The record of a sequence is outside of the user's permissions.
+        using var bob = Connect(store, "bob");
+        await bob.KeyValues().NextAsync("bob/n");
+        Assert.Equal(0, await bob.KeyValues().DeletePrefixAsync("bob/"));
+        await Assert.ThrowsAsync<RaftException>(() => bob.KeyValues().GetAsync("sampan-sequence/alice/n").AsTask());
     }
 
     [Theory]

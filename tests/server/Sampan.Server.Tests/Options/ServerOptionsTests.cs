@@ -57,6 +57,17 @@ public sealed class ServerOptionsTests
         options.Validate();
     }
 
+    [Theory]
+    [InlineData("name=a", null, 3600)]
+    [InlineData("auth-token-ttl=300", 300, null)]
+    [InlineData("auth-token-ttl=0", null, null)]
+    public void Tokens_expire_unless_a_setting_states_otherwise(string flag, int? afterLogin, int? afterUse)
+    {
+        var options = From(flag);
+        Assert.Equal(afterLogin, (int?)options.TokenLifetime?.TotalSeconds);
+        Assert.Equal(afterUse, (int?)options.TokenIdleLimit?.TotalSeconds);
+    }
+
     /// <summary>Settings that are valid alone, but contradict each other.</summary>
     [Theory]
     [InlineData(

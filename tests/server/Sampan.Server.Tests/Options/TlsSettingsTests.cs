@@ -47,6 +47,18 @@ public sealed class TlsSettingsTests : IDisposable
         Assert.Equal(["https://10.0.0.1:1", "http://127.0.0.1:2"], options.ClientUrls);
     }
 
+    [Theory]
+    [InlineData(true, "listen-peer-urls=http://10.0.0.1:2")]
+    [InlineData(true, "listen-peer-urls=http://0.0.0.0:2")]
+    [InlineData(true, "listen-peer-urls=http://127.0.0.1:2,http://10.0.0.1:2")]
+    [InlineData(false, "name=default")]
+    [InlineData(false, "listen-peer-urls=http://[::1]:2")]
+    [InlineData(false, "listen-peer-urls=http://0.0.0.0:2 peer-client-cert-auth=false")]
+    [InlineData(false, "listen-peer-urls=https://0.0.0.0:2 initial-advertise-peer-urls=https://a:1 peer-auto-tls=true")]
+    [InlineData(false, "listen-peer-urls=https://0.0.0.0:2 initial-advertise-peer-urls=https://a:1 " + PeerCertificate)]
+    public void A_peer_port_beyond_loopback_has_certificates_or_a_decision(bool isUndecided, string flags) =>
+        Assert.Equal(isUndecided, From(flags.Split(' ')).IsPeerPortUndecided);
+
     /// <summary>So a cluster can introduce TLS and keep its data.</summary>
     [Fact]
     public void Ids_do_not_depend_on_the_scheme()

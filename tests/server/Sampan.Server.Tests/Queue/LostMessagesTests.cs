@@ -3,6 +3,7 @@ using Sampan.Cli.Tests;
 using Sampan.Io;
 using Sampan.Model;
 using Sampan.Queue.Catalog.Commands;
+using Sampan.Queue.Catalog.Consumers;
 using Sampan.Queue.Hosting;
 using Sampan.Server.Options;
 using Sampan.TestClusters;
@@ -29,6 +30,8 @@ public sealed class LostMessagesTests : IDisposable
             new CommitOffsets("audit", -1, [new("behind", [new(0, 1, "")]), new("read", [new(0, 3, "")])]),
             term: null,
             default);
+        await member.Server.Queue.Catalog.ProposeAsync(
+            new SaveMembership("packing", Membership.None with { Revision = 1 }), term: null, default);
         await ExpireAsync(member, topics);
 
         var alarms = await Task.WhenAll(topics.Select(one => member.GetAsync($"/sampan/alarms/expired.{one}/expired")));
@@ -44,7 +47,8 @@ public sealed class LostMessagesTests : IDisposable
         await SendAsync(member, [Dead]);
         var (queue, view) = (member.Server.Queue, await member.Server.Queue.Catalog.ReadViewAsync(default));
         var machine = await queue.ReadLatestAsync(new GroupId(Assert.Single(view.Topics).Regions[0]), default);
-        Assert.Empty(QueueJobs.PlanDeletions(machine, view, queue.Time.GetUtcNow().AddYears(10)));
+        var later = queue.Time.GetUtcNow().AddYears(10);
+        Assert.Empty(QueueJobs.PlanDeletions(machine, view, later, (_, _) => RetentionHold.None));
 
         await ExpireAsync(member, [Dead]);
         Assert.Contains("at least 3 of the dead letters", await member.GetAsync($"{DeadAlarm}expired"));

@@ -2,6 +2,7 @@ using Confluent.Kafka;
 using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Queue.Catalog.Commands;
+using Sampan.Queue.Catalog.Consumers;
 using Sampan.Queue.Hosting;
 using Sampan.Queue.Machine;
 using Sampan.TestClusters;
@@ -90,16 +91,18 @@ public sealed class QueueHostingTests : IDisposable
         var (queue, topic) = (member.Server.Queue, await TopicAsync(member));
         var machine = await queue.ReadLatestAsync(new GroupId(topic.Regions[0]), CancellationToken.None);
         var now = queue.Time.GetUtcNow();
-        Assert.Empty(QueueJobs.PlanDeletions(machine, queue.Catalog.View, now.AddDays(6)));
+        Assert.Empty(QueueJobs.PlanDeletions(machine, queue.Catalog.View, now.AddDays(6), NoHold));
         // A member whose copy of the catalog is older than the topic must not take it for deleted.
-        Assert.Empty(QueueJobs.PlanDeletions(machine, Sampan.Queue.Catalog.CatalogView.Empty, now));
+        Assert.Empty(QueueJobs.PlanDeletions(machine, Sampan.Queue.Catalog.CatalogView.Empty, now, NoHold));
 
-        var expiry = Assert.Single(QueueJobs.PlanDeletions(machine, queue.Catalog.View, now.AddDays(8)));
+        var expiry = Assert.Single(QueueJobs.PlanDeletions(machine, queue.Catalog.View, now.AddDays(8), NoHold));
         await queue.ProposeAsync(machine.Group, expiry, CancellationToken.None);
         Assert.Equal(10, QueueMembers.StatusOf(member, topic, 0)?.StartOffset);
 
         await queue.Catalog.ProposeAsync(new DeleteTopic("orders"), term: null, CancellationToken.None);
         await QueueMembers.UntilAsync(() => machine.GetPartitions().Length == 0);
+
+        static RetentionHold NoHold(Sampan.Queue.Catalog.Topic any, int partition) => RetentionHold.None;
     }
 
     [Fact]

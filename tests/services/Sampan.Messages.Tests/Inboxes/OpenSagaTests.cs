@@ -1,3 +1,4 @@
+using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.DependencyInjection;
 using Sampan.Messages.Tests.Fixture;
 using Sampan.Messages.Tests.Transactional;
@@ -37,7 +38,7 @@ public sealed class OpenSagaTests(Databases databases, SharedQueue queue) : ICla
                     return SagaAnswer.Done;
                 },
             }),
-            web => web.MapStep<Order, Scripted.InConnection>("/"));
+            web => web.MapStep<Order, Scripted.InConnection>("/").AllowAnonymous());
         var name = $"pay-{Guid.NewGuid():N}";
         var record = $$"""
             {"format":{{format}},"uuid":"{{first.Saga}}","state":"{{state}}","position":0,"input":{{input}},

@@ -88,7 +88,8 @@ public sealed class SecondUseTests(Databases databases, SharedQueue queue) : ICl
         var topic = $"pay-{Guid.NewGuid():N}";
         await using var app = await StartAsync(
             queue,
-            services => services.AddMessageHandler<Order, Handler>(topic).RetryAfter(TimeSpan.FromMilliseconds(1)),
+            services => services.AddMessageHandler<Order, Handler>(topic).Unordered()
+                .RetryAfter(TimeSpan.FromMilliseconds(1)),
             HandleAsync);
 
         await app.SendAsync(topic, "ann", 1);

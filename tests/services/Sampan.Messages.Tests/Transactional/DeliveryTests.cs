@@ -133,11 +133,12 @@ public sealed class DeliveryTests(Databases databases, SharedQueue queue) : ICla
         var rows = Enumerable.Range(0, 1100).Select(i => $"('{i}', 'pay', 'done', '{DaysAgo(i == 0 ? 29 : 32)}')");
         await bank.ExecuteAsync($"insert into sampan_inbox values {string.Join(',', rows)}");
 
+        // The new message has a second row for its type.
         await CleanAsync(TimeSpan.FromDays(-5));
-        Assert.Equal("1101", await bank.ReadAsync("select count(*) from sampan_inbox"));
+        Assert.Equal("1102", await bank.ReadAsync("select count(*) from sampan_inbox"));
 
         await CleanAsync(TimeSpan.FromDays(400));
-        Assert.Equal("2", await bank.ReadAsync("select count(*) from sampan_inbox"));
+        Assert.Equal("3", await bank.ReadAsync("select count(*) from sampan_inbox"));
         Assert.Empty(log.All);
 
         static string DaysAgo(int days) =>

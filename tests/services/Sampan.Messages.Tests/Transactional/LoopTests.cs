@@ -49,7 +49,9 @@ public sealed class LoopTests(Databases databases)
         await app.HandleAsync("17");
         await app.HandleAsync("17");
         await app.AssertAsync(70, "paid", "paid");
-        Assert.Equal("2", await app.Bank.ReadAsync("select count(*) from sampan_inbox"));
+
+        // The step, the message and the message's type.
+        Assert.Equal("3", await app.Bank.ReadAsync("select count(*) from sampan_inbox"));
     }
 
     [Theory]

@@ -1,6 +1,7 @@
 extern alias store;
 
 using System.Text;
+using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.DependencyInjection;
 using Sampan.Messages.Tests.Fixture;
 using Sampan.Sagas.Tests.Fixture;
@@ -131,8 +132,8 @@ public sealed class SagaTests(Databases databases, SharedQueue queue) : IClassFi
             builder => TestedBank.AddDatabase(builder.Services, bank).AddSingleton(script),
             web =>
             {
-                web.MapStep<Order, Scripted.InContext>("/debit");
-                web.MapStep<Order, Pivot>("/pivot");
+                web.MapStep<Order, Scripted.InContext>("/debit").AllowAnonymous();
+                web.MapStep<Order, Pivot>("/pivot").AllowAnonymous();
             });
         using var http = new HttpClient { BaseAddress = new Uri(service.Address) };
         var (saga, json) = ($"{Guid.CreateVersion7()}", """{"customer":"ann","number":30}""");

@@ -44,7 +44,7 @@ internal static class RegistrationProgram
                 .Post("charge", $"{other}/charge");
         });
         await using var application = builder.Build();
-        application.MapStep<Registration, Steps.Charge>("/charge");
+        application.MapStep<Registration, Steps.Charge>("/charge").AllowAnonymous();
         application.MapPost("/", AnswerAsync);
         await application.StartAsync();
         await Console.Out.WriteLineAsync($"listens {address}");

@@ -39,7 +39,7 @@ internal sealed class MetadataRequest(QueueStore store, Action<string> report)
         {
             await store.EnsureAsync(cancellation).ConfigureAwait(false);
             var byId = topics.ToLookup(entry => entry.Id != 0);
-            await FindAsync([.. byId[false]], call.Rights, mayCreate, cancellation).ConfigureAwait(false);
+            await FindAsync([.. byId[false]], call, mayCreate, cancellation).ConfigureAwait(false);
             await FindByIdAsync([.. byId[true]], call.Rights, cancellation).ConfigureAwait(false);
         }
         catch (RaftException failure)
@@ -149,8 +149,9 @@ internal sealed class MetadataRequest(QueueStore store, Action<string> report)
         return store.Catalog.View.Topics;
     }
 
-    private async Task FindAsync(List<Entry> topics, KafkaRights rights, bool mayCreate, CancellationToken cancellation)
+    private async Task FindAsync(List<Entry> topics, KafkaCall call, bool mayCreate, CancellationToken cancellation)
     {
+        var rights = call.Rights;
         var view = store.Catalog.View;
         foreach (var entry in topics)
         {
@@ -172,11 +173,10 @@ internal sealed class MetadataRequest(QueueStore store, Action<string> report)
             {
                 entry.Error = KafkaError.UnknownTopicOrPartition;
             }
-            else if (entry.Topic is null && refused.Contains(entry.Name, StringComparer.Ordinal))
+            else if (entry.Topic is null && FindObjection(entry.Name) is { } objection)
             {
                 entry.Error = KafkaError.UnknownTopicOrPartition;
-                report($"the first use does not create the topic {entry.Name}, because a request to create it has "
-                    + "failed: correct that request, or run `sampan topics create`");
+                report(objection);
             }
             else if (entry.Topic is null && ++created <= CreatedTopicsMax)
             {
@@ -191,6 +191,12 @@ internal sealed class MetadataRequest(QueueStore store, Action<string> report)
                 }
             }
         }
+
+        string? FindObjection(string name) => FirstUse.FindObjection(
+            name,
+            refused.Contains(name, StringComparer.Ordinal),
+            view.WasDeleted(name),
+            call.ClientId.EndsWith(FirstUse.HandlerMark, StringComparison.Ordinal));
     }
 
     private async Task FindByIdAsync(List<Entry> topics, KafkaRights rights, CancellationToken cancellation)

@@ -17,7 +17,8 @@ namespace Sampan.Regions.Health;
 
 /// <summary>
 /// Compares the keys in the replicas of each region, in the background. The leader names a time in the near future, and
-/// each replica hashes its keys as they were before the first command of that time. So no entry is written. Any thread.
+/// each replica hashes its keys as they were before the first command of that time. So no entry is written. A
+/// replica that differs from the majority counts as damaged. Any thread.
 /// </summary>
 internal sealed class RegionComparison(StoreHost host, RegionStore store)
 {
@@ -27,6 +28,9 @@ internal sealed class RegionComparison(StoreHost host, RegionStore store)
     private static readonly TimeSpan _notice = TimeSpan.FromSeconds(1), _timeLimit = TimeSpan.FromMinutes(5);
 
     private readonly ConcurrentDictionary<GroupId, string> _differences = new();
+
+    // This store's last answer for each region. A verdict about another answer can concern keys that it has replaced.
+    private readonly ConcurrentDictionary<GroupId, byte[]> _answers = new();
 
     /// <summary>Describes the first region whose replicas differ; null if none is known.</summary>
     public string? Warning => _differences.ToArray().OrderBy(one => one.Key).FirstOrDefault().Value;
@@ -40,6 +44,19 @@ internal sealed class RegionComparison(StoreHost host, RegionStore store)
         // As work of the jobs, it ends before the database is closed.
         host.Jobs.Begin("hash a region", region.Value, stopping => answer = TryHashAsync(region, timeTicks, stopping));
         return answer;
+    }
+
+    /// <summary>Answers <see cref="Question.Outvoted"/>. The answer is empty.</summary>
+    public Task<byte[]> AcceptVerdictAsync(ByteReader question)
+    {
+        var region = new GroupId(question.UInt64());
+        if (_answers.TryGetValue(region, out var own) && question.Raw(own.Length).SequenceEqual(own))
+        {
+            host.Jobs.Begin("reject a region", region.Value, _ => host.RunBlockingAsync(
+                "region-reject", () => store.Database.MaybeReject(region)));
+        }
+
+        return Task.FromResult<byte[]>([]);
     }
 
     /// <summary>Declares the job that compares each region that this store leads; none without an interval.</summary>
@@ -80,11 +97,17 @@ internal sealed class RegionComparison(StoreHost host, RegionStore store)
         var comparable = answers.Where(one => one.Value.Length > sizeof(ulong))
             .GroupBy(one => BitConverter.ToUInt64(one.Value)).MaxBy(same => same.Count())?.ToArray() ?? [];
         var parties = comparable.GroupBy(one => Convert.ToHexString(one.Value), one => one.Key, StringComparer.Ordinal)
-            .OrderBy(party => party.Count()).Select(store.Replicas.State.NamesOf).ToArray();
+            .OrderBy(party => party.Count()).Select(party => party.ToArray()).ToArray();
         if (parties.Length > 1)
         {
+            var names = parties.Select(store.Replicas.State.NamesOf).ToArray();
             host.Events.OnRemark(_differences[region] = $"the keys of region {RegionNumber.Of(region)} on "
-                + $"{parties[0]} differ from those on {string.Join(" and on ", parties[1..])}");
+                + $"{names[0]} differ from those on {string.Join(" and on ", names[1..])}");
+            foreach (var outvoted in HashVote.FindOutvoted(parties, VotersOf(status.Configuration)))
+            {
+                byte[] verdict = [.. StoreQuestions.Encode(region.Value), .. answers[outvoted]];
+                await host.Questions.AskAsync([outvoted], Question.Outvoted, verdict, stopping).ConfigureAwait(false);
+            }
         }
         else if (comparable.Length == stores.Length)
         {
@@ -109,7 +132,14 @@ internal sealed class RegionComparison(StoreHost host, RegionStore store)
             using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
             var isComplete = await host.RunBlockingAsync("region-hash", () => TryAdd(cut.View, region, hash, stopping))
                 .ConfigureAwait(false);
-            return isComplete ? [.. BitConverter.GetBytes(cut.Index), .. hash.GetHashAndReset()] : [];
+            if (!isComplete)
+            {
+                return [];
+            }
+
+            byte[] answer = [.. BitConverter.GetBytes(cut.Index), .. hash.GetHashAndReset()];
+            _answers[region] = answer;
+            return answer;
         }
         catch (RaftException)
         {
@@ -125,6 +155,11 @@ internal sealed class RegionComparison(StoreHost host, RegionStore store)
             return [];
         }
     }
+
+    private static ulong[] VotersOf(Configuration members) =>
+    [
+        .. members.Members.ToArray().Where(one => members.IsVoter(one.Replica)).Select(one => one.Store.Value),
+    ];
 
     private static bool TryAdd(IStorageView? view, GroupId region, IncrementalHash hash, CancellationToken stopping)
     {

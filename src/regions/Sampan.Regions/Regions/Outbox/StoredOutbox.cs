@@ -30,7 +30,7 @@ internal sealed class StoredOutbox(StoreHost host, TimeSpan requestTimeout)
         var range = OutboxKeys.All.Within(KeyRange.From(start));
         var keysMax = Math.Clamp(host.CommandBytesMax / OperationBytesMax, 1, RegionLimits.KeysMax);
         var (found, next) = await _keys.Value
-            .ReadPageAsync(range, keysMax, isBack: false, ReadConsistency.Linearizable, cancellation)
+            .ReadPageAsync(range, keysMax, isBack: false, ReadConsistency.PageByPage, cancellation)
             .ConfigureAwait(false);
         var page = new Page { Next = next };
         foreach (var pair in found)

@@ -1,8 +1,11 @@
+using System.Collections.Concurrent;
+using System.Globalization;
 using Sampan.Base;
 using Sampan.Engine;
 using Sampan.Io;
 using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
+using Sampan.Placement;
 using Sampan.Regions.Machine.State;
 using Sampan.Storage.Identity;
 
@@ -20,6 +23,7 @@ namespace Sampan.Regions.Storage;
 internal sealed class RegionDatabase : IRegionStorage, IDisposable
 {
     private const string DamageMark = "damaged";
+    private const string RejectionMark = "differs-";
     private const int CheckStepBytes = 256 * 1024;
 
     private static readonly TimeSpan _retryInterval = TimeSpan.FromSeconds(1);
@@ -28,7 +32,10 @@ internal sealed class RegionDatabase : IRegionStorage, IDisposable
     private readonly TaskCompletionSource<FileSystemException> _failed =
         new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    // Guards the opening, and the creation of the mark of damage.
+    // The regions whose keys differ from those of the majority. The values mean nothing.
+    private readonly ConcurrentDictionary<GroupId, bool> _rejected = new();
+
+    // Guards the opening, and the creation of marks.
     private readonly Lock _gate = new();
     private volatile IRegionStorage? _opened;
     private (string Folder, IFileSystem Files, TimeProvider Time)? _place;
@@ -92,24 +99,45 @@ internal sealed class RegionDatabase : IRegionStorage, IDisposable
                 files.Rename(folder, NamesAside(folder).First(name => !files.DirectoryExists(name)));
                 files.SyncDirectory(DataPath);
             }
+            else
+            {
+                ReadRejections(folder, files);
+            }
         }
 
         SetAsideFolder = NamesAside(folder).TakeWhile(files.DirectoryExists).LastOrDefault();
     }
 
     /// <summary>Makes the next start set the database aside, and get all regions from their leaders.</summary>
-    public void MarkDamaged()
+    public void MarkDamaged() => Mark(DamageMark);
+
+    /// <summary>
+    /// Treats the keys of a region as damaged, also after a restart, because they differ from those of the majority.
+    /// Returns false if it already does.
+    /// </summary>
+    public bool MaybeReject(GroupId region)
     {
-        Invariant.Holds(_place is not null);
-        var (folder, files, _) = _place.Value;
-        lock (_gate)
+        if (!_rejected.TryAdd(region, true))
         {
-            if (!files.FileExists(Path.Combine(folder, DamageMark)))
-            {
-                files.Open(Path.Combine(folder, DamageMark), FileOpenMode.CreateNew).Dispose();
-            }
+            return false;
         }
+
+        var failure = new FileSystemException(DescribeRejection(region));
+        if (FailsAlone)
+        {
+            _damage ??= failure.Message;
+            Mark(string.Create(CultureInfo.InvariantCulture, $"{RejectionMark}{region.Value}"));
+        }
+        else
+        {
+            Fail(failure, isDamaged: true);
+        }
+
+        return true;
     }
+
+    /// <summary>Returns why this store must not serve a region; null if it may.</summary>
+    public string? FindRejection(GroupId region) => _rejected.ContainsKey(region) ? DescribeRejection(region) : null;
 
     /// <summary>Reports a failed read, and returns the exception that makes a client ask another store.</summary>
     public RaftException FailRead(FileSystemException failure) =>
@@ -222,7 +250,8 @@ internal sealed class RegionDatabase : IRegionStorage, IDisposable
     {
         try
         {
-            return Check(new RegionKeys(region).All).All(_ => !cancellation.IsCancellationRequested);
+            return !_rejected.ContainsKey(region)
+                && Check(new RegionKeys(region).All).All(_ => !cancellation.IsCancellationRequested);
         }
         catch (FileSystemException)
         {
@@ -242,6 +271,36 @@ internal sealed class RegionDatabase : IRegionStorage, IDisposable
     // Unlike a full disk, an exceeded quota makes RocksDB refuse all writes until it is opened again.
     private static bool IsOverQuota(FileSystemException failure) =>
         failure.Message.Contains("quota exceeded", StringComparison.OrdinalIgnoreCase);
+
+    private static string DescribeRejection(GroupId region) =>
+        $"this copy of region {RegionNumber.Of(region)} differs from that of the majority";
+
+    private void Mark(string name)
+    {
+        Invariant.Holds(_place is not null);
+        var (folder, files, _) = _place.Value;
+        lock (_gate)
+        {
+            // A replica that has lost all its keys can lack the folder.
+            files.CreateDirectory(folder);
+            if (!files.FileExists(Path.Combine(folder, name)))
+            {
+                files.Open(Path.Combine(folder, name), FileOpenMode.CreateNew).Dispose();
+                files.SyncDirectory(folder);
+            }
+        }
+    }
+
+    private void ReadRejections(string folder, IFileSystem files)
+    {
+        foreach (var name in files.List(folder).Where(name => name.StartsWith(RejectionMark, StringComparison.Ordinal)))
+        {
+            if (ulong.TryParse(name.AsSpan(RejectionMark.Length), CultureInfo.InvariantCulture, out var region))
+            {
+                MaybeReject(new GroupId(region));
+            }
+        }
+    }
 
     private bool TryOpenIntact()
     {
@@ -277,7 +336,6 @@ internal sealed class RegionDatabase : IRegionStorage, IDisposable
     // Returns the failure with what to do.
     private FileSystemException Report(FileSystemException failure)
     {
-        Invariant.Holds(_place is not null);
         var isDamaged = IsDamage(failure);
         if (FailsAlone && (isDamaged || IsOverQuota(failure)))
         {
@@ -285,6 +343,12 @@ internal sealed class RegionDatabase : IRegionStorage, IDisposable
             return failure;
         }
 
+        return Fail(failure, isDamaged);
+    }
+
+    private FileSystemException Fail(FileSystemException failure, bool isDamaged)
+    {
+        Invariant.Holds(_place is not null);
         var explained = !isDamaged ? failure : new FileSystemException(
             $"the data of the key-value store is damaged: {failure.Message.TrimEnd('.', ' ')}. Start the store again: "
             + $"it renames the folder to {Path.GetFileName(_place.Value.Folder)}-{DamageMark}-N, and gets its regions "

@@ -5,7 +5,7 @@ namespace Sampan.Limits.Counts;
 /// <summary>A rule as the counts apply it.</summary>
 /// <param name="Permits">The permits of a window.</param>
 /// <param name="Lifetime">How long a permit counts at least.</param>
-/// <param name="Partitions">The largest number of partitions.</param>
+/// <param name="Partitions">The number of partitions in the etcd keys at which the overflow begins.</param>
 internal sealed record CountRule(int Permits, TimeSpan Lifetime, int Partitions)
 {
     /// <summary>
@@ -15,6 +15,10 @@ internal sealed record CountRule(int Permits, TimeSpan Lifetime, int Partitions)
     public static readonly TimeSpan RequestTime = TimeSpan.FromSeconds(1);
 
     private const int StepMinMilliseconds = 100;
+    private const long ReserveMinMilliseconds = 5 * TimeSpan.MillisecondsPerMinute;
+
+    /// <summary>How much longer than needed a marker lasts, in milliseconds, so that it is rarely written.</summary>
+    public long Reserve => Math.Max(ReserveMinMilliseconds, (long)Lifetime.TotalMilliseconds / 8);
 
     /// <summary>Converts a valid rule. The time of a request would halve the rate of a window of one second.</summary>
     public static CountRule Of(QuotaOptions rule) => new(

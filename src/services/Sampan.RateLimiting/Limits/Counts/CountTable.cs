@@ -1,4 +1,4 @@
-using System.Security.Cryptography;
+using System.Globalization;
 using Sampan.Earlier;
 using Sampan.Quotas;
 
@@ -13,16 +13,35 @@ internal sealed class CountTable(QuotaKeys keys)
     // Two keys for each partition, within etcd's limit of 128.
     private const int DeletionsMax = 50;
 
+    // Without the key-value store, the etcd keys take more partitions, but a flood of names must not fill them.
+    private const int FullFactor = 10, FullMax = 200_000;
+
     private readonly Dictionary<string, (long Revision, PermitRecord Record)> _records = new(StringComparer.Ordinal);
     private readonly Dictionary<int, long> _places = [];
     private readonly HashSet<int> _slots = [];
+    private readonly HashSet<string> _partitions = new(StringComparer.Ordinal);
+
+    // The setting Partitions in the rule of each application.
+    private readonly Dictionary<string, int> _capacities = new(StringComparer.Ordinal);
 
     // The revision of each result that the watch has not reached yet. Older events of such a key are ignored.
     private readonly Dictionary<string, long> _ahead = new(StringComparer.Ordinal);
     private long _watched;
 
-    /// <summary>The number of partitions.</summary>
-    public int Places => _places.Count;
+    /// <summary>The names of the keys.</summary>
+    public QuotaKeys Keys => keys;
+
+    /// <summary>The number of partitions that have an etcd key.</summary>
+    public int Partitions => _partitions.Count;
+
+    /// <summary>The records of the other partitions that this instance has used lately.</summary>
+    public RecentRecords Recent { get; } = new();
+
+    /// <summary>Why this instance cannot use the key-value store although it needs it; otherwise null.</summary>
+    public string? KeyValuesProblem { get; set; }
+
+    /// <summary>The revision of the marker, even if it has ended; 0 if there is none.</summary>
+    public long MarkerRevision => Find(keys.Overflow).Revision;
 
     /// <summary>The number of permits that only a <see cref="SlotRecord"/> counts.</summary>
     public int Slots => _slots.Count;
@@ -40,6 +59,8 @@ internal sealed class CountTable(QuotaKeys keys)
             _records.Clear();
             _places.Clear();
             _slots.Clear();
+            _partitions.Clear();
+            _capacities.Clear();
             _ahead.Clear();
             update.Keys.All.Values.ToList().ForEach(key => Set(key.Key, key));
             return;
@@ -57,19 +78,34 @@ internal sealed class CountTable(QuotaKeys keys)
         }
     }
 
-    /// <summary>Takes over what a transaction has written or found.</summary>
-    public void Apply(EtcdKeys result, IEnumerable<string> names)
+    /// <summary>Takes over the record that a transaction has written or found.</summary>
+    public void Apply(EtcdKeys result, string name)
     {
-        foreach (var name in names.Where(name => result.Revision > Math.Max(_watched, _ahead.GetValueOrDefault(name))))
+        if (result.Revision > Math.Max(_watched, _ahead.GetValueOrDefault(name)))
         {
             _ahead[name] = result.Revision;
             Set(name, result.Find(name));
         }
     }
 
-    /// <summary>Returns a free place, or null. A random choice keeps instances from taking the same one.</summary>
-    public int? FindPlace(int partitions) =>
-        Places < partitions ? Shuffle(partitions).First(place => !_places.ContainsKey(place)) : null;
+    /// <summary>
+    /// Returns the marker, unless it has ended. Only the watch sets it, so all partitions that have got an etcd key
+    /// before it are known too.
+    /// </summary>
+    public OverflowMarker? FindMarker(long now) => OverflowMarker.Of(Find(keys.Overflow).Record, now);
+
+    /// <summary>Returns the largest setting <c>Partitions</c> of the applications that share the quota.</summary>
+    public int FindCapacity(CountRule rule) => _capacities.Values.Append(rule.Partitions).Max();
+
+    /// <summary>Whether neither the etcd keys nor the key-value store take another partition.</summary>
+    public bool IsFull(CountRule rule) =>
+        KeyValuesProblem is not null && Partitions >= Math.Min(FullFactor * FindCapacity(rule), FullMax);
+
+    /// <summary>Returns the number of partitions whose etcd key has permits that still count.</summary>
+    public int CountActive(long now) => _partitions.Count(key => _records[key].Record.CountAt(now) > 0);
+
+    /// <summary>Whether a place is taken.</summary>
+    public bool HasPlace(int place) => _places.ContainsKey(place);
 
     /// <summary>Returns transactions that delete the idle partitions, and the places that no partition has.</summary>
     public List<EtcdTransaction> PlanDeletions(long now)
@@ -99,10 +135,12 @@ internal sealed class CountTable(QuotaKeys keys)
         ];
     }
 
-    private static IEnumerable<int> Shuffle(int count)
+    private static int CapacityOf(EtcdKeyValue rule)
     {
-        var first = RandomNumberGenerator.GetInt32(count);
-        return Enumerable.Range(first, count).Select(number => number % count);
+        var text = RuleRecord.Read(rule)?.Settings.GetValueOrDefault(nameof(QuotaOptions.Partitions));
+        return int.TryParse(text, CultureInfo.InvariantCulture, out var number)
+            ? Math.Min(number, QuotaOptions.PartitionsMax)
+            : QuotaOptions.PartitionsDefault;
     }
 
     private static void Set<TKey, TValue>(
@@ -129,6 +167,15 @@ internal sealed class CountTable(QuotaKeys keys)
         if (IsCounts(name) || name.StartsWith(keys.Partitions, StringComparison.Ordinal))
         {
             Set(_records, name, key, found => (found.ModRevision, PermitRecord.Read(found)));
+            _partitions.Remove(name);
+            if (key is not null && keys.IsPartition(name))
+            {
+                _partitions.Add(name);
+            }
+        }
+        else if (name.StartsWith(keys.Rules, StringComparison.Ordinal))
+        {
+            Set(_capacities, name, key, CapacityOf);
         }
         else if (QuotaKeys.NumberOf(keys.Places, name) is { } place)
         {

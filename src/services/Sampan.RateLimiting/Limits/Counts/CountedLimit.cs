@@ -6,35 +6,46 @@ namespace Sampan.Limits.Counts;
 /// <summary>
 /// Gives the permits that the cluster counts: those of a window, and those of partitions. See docs/internals/quotas.md.
 /// </summary>
-internal sealed class CountedLimit(QuotaCluster cluster, QuotaOptions rule)
+internal sealed class CountedLimit
 {
     private const int PauseMaxMilliseconds = 10;
 
     private static readonly TimeSpan _cleaningInterval = TimeSpan.FromSeconds(5);
 
     private readonly TaskCompletionSource _ready = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly QuotaCluster _cluster;
 
     // Guards the fields below.
     private readonly Lock _gate = new();
-    private readonly CountTable _table = new(cluster.Keys);
+    private readonly CountTable _table;
 
     // Invariant: each partition in it has exactly one task that runs ServeAsync.
     private readonly Dictionary<string, List<PermitRequest>> _waiting = new(StringComparer.Ordinal);
-    private CountRule _rule = CountRule.Of(rule);
-    private bool _isCrowded;
+    private CountRule _rule;
+
+    /// <summary>A limit that rejects all requests until <see cref="FollowAsync"/> has read the keys.</summary>
+    public CountedLimit(QuotaCluster cluster, QuotaOptions rule)
+    {
+        _cluster = cluster;
+        _table = new CountTable(cluster.Keys);
+        _rule = CountRule.Of(rule);
+        Overflow = new QuotaOverflow(cluster, _table, _gate, () => _rule);
+    }
 
     /// <summary>Completes when the keys and the time are known.</summary>
     public Task Ready => _ready.Task;
 
-    /// <summary>Whether new partitions are rejected for lack of room.</summary>
-    public bool IsCrowded
+    /// <summary>Lets the key-value store count further partitions.</summary>
+    public QuotaOverflow Overflow { get; }
+
+    /// <inheritdoc cref="CountTable.KeyValuesProblem"/>
+    public string? KeyValuesProblem
     {
         get
         {
             lock (_gate)
             {
-                _isCrowded &= _table.Places >= _rule.Partitions;
-                return _isCrowded;
+                return _table.KeyValuesProblem;
             }
         }
     }
@@ -60,17 +71,17 @@ internal sealed class CountedLimit(QuotaCluster cluster, QuotaOptions rule)
     /// <summary>Gives permits, or rejects the request.</summary>
     public async ValueTask<RateLimitLease> TakeAsync(string partition, int permits, CancellationToken cancellation)
     {
-        var request = new PermitRequest(permits, cluster.Time.GetTimestamp());
+        var request = new PermitRequest(permits, _cluster.Time.GetTimestamp());
         lock (_gate)
         {
-            if (FindRejection(Plan(partition), permits) is { } rejection)
+            if (!Ready.IsCompleted)
             {
-                return rejection;
+                return QuotaLease.Rejected(CountRule.RequestTime);
             }
 
-            if (permits == 0)
+            if (Plan(partition).FindAnswer(permits) is { } answer)
             {
-                return QuotaLease.Acquired;
+                return answer;
             }
 
             if (_waiting.TryAdd(partition, []))
@@ -83,12 +94,12 @@ internal sealed class CountedLimit(QuotaCluster cluster, QuotaOptions rule)
 
         try
         {
-            return await request.Task.WaitAsync(CountRule.RequestTime, cluster.Time, cancellation)
+            return await request.Task.WaitAsync(CountRule.RequestTime, _cluster.Time, cancellation)
                 .ConfigureAwait(false);
         }
         catch (TimeoutException)
         {
-            cluster.ReportFailure($"the cluster did not answer within {CountRule.RequestTime}");
+            _cluster.ReportFailure($"the cluster did not answer within {CountRule.RequestTime}");
             return QuotaLease.Rejected(CountRule.RequestTime);
         }
         finally
@@ -100,15 +111,16 @@ internal sealed class CountedLimit(QuotaCluster cluster, QuotaOptions rule)
     /// <summary>Follows the keys until it is canceled.</summary>
     public async Task FollowAsync(CancellationToken stop)
     {
-        var cache = new KeyRangeCache(cluster.Connection, EtcdRange.Prefix(cluster.Keys.Prefix));
+        var cache = new KeyRangeCache(_cluster.Connection, EtcdRange.Prefix(_cluster.Keys.Prefix));
         await using var end = cache.ConfigureAwait(false);
-        await cluster.Clock.Ready.WaitAsync(stop).ConfigureAwait(false);
+        await _cluster.Clock.Ready.WaitAsync(stop).ConfigureAwait(false);
         for (var isFirst = true; ; isFirst = false)
         {
             var update = await cache.ReadNextAsync(stop).ConfigureAwait(false);
             lock (_gate)
             {
                 _table.Apply(update, isFirst);
+                Overflow.Notice();
             }
 
             _ready.TrySetResult();
@@ -120,18 +132,18 @@ internal sealed class CountedLimit(QuotaCluster cluster, QuotaOptions rule)
     {
         while (true)
         {
-            await Task.Delay(_cleaningInterval, cluster.Time, stop).ConfigureAwait(false);
+            await Task.Delay(_cleaningInterval, _cluster.Time, stop).ConfigureAwait(false);
             List<EtcdTransaction> deletions;
             lock (_gate)
             {
-                deletions = _table.PlanDeletions(cluster.Clock.Now);
+                deletions = _table.PlanDeletions(_cluster.Clock.Now);
             }
 
             try
             {
                 foreach (var deletion in deletions)
                 {
-                    await cluster.Connection.WriteAsync(deletion, stop).ConfigureAwait(false);
+                    await _cluster.Connection.WriteAsync(deletion, stop).ConfigureAwait(false);
                 }
             }
             catch (EtcdException exception) when (exception.IsRetryable)
@@ -141,41 +153,25 @@ internal sealed class CountedLimit(QuotaCluster cluster, QuotaOptions rule)
         }
     }
 
-    private PermitPlan Plan(string partition) => new(_table, cluster.Keys, _rule, partition, cluster.Clock.Now);
-
-    private RateLimitLease? FindRejection(PermitPlan plan, int permits)
-    {
-        if (!Ready.IsCompleted)
-        {
-            return QuotaLease.Rejected(CountRule.RequestTime);
-        }
-
-        if (plan.IsCrowdedOut && !_isCrowded)
-        {
-            _isCrowded = true;
-            Log.Crowded(cluster.Logger, cluster.Name, _rule.Partitions);
-        }
-
-        return plan.FindRejection(permits);
-    }
+    private PermitPlan Plan(string partition) => new(_table, _rule, partition, _cluster.Clock.Now);
 
     private async Task ServeAsync(string partition)
     {
         // The caller holds the lock.
         await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
-        while (PlanWrite(partition) is { } write)
+        while (PlanStep(partition) is { } step)
         {
-            var writing = TryWriteAsync(write);
-            await ((Task)writing).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            if (!writing.IsCompletedSuccessfully)
+            var running = RunAsync(step);
+            await ((Task)running).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (!running.IsCompletedSuccessfully)
             {
-                Reject(write, writing.Exception?.InnerException?.Message ?? "the cluster did not answer in time");
+                Reject(step, running.Exception?.InnerException?.Message ?? "the cluster did not answer in time");
             }
-            else if (await writing.ConfigureAwait(false) && HasRequests(partition))
+            else if (await running.ConfigureAwait(false) && HasRequests(partition))
             {
                 // Otherwise, the instance that is nearest to the cluster would win every conflict.
                 var pause = TimeSpan.FromMilliseconds(RandomNumberGenerator.GetInt32(PauseMaxMilliseconds));
-                await Task.Delay(pause, cluster.Time).ConfigureAwait(false);
+                await Task.Delay(pause, _cluster.Time).ConfigureAwait(false);
             }
         }
     }
@@ -189,23 +185,23 @@ internal sealed class CountedLimit(QuotaCluster cluster, QuotaOptions rule)
     }
 
     // Returns null if no request waits anymore. The task of the partition must then end.
-    private PermitWrite? PlanWrite(string partition)
+    private PermitStep? PlanStep(string partition)
     {
         lock (_gate)
         {
             var (plan, requests) = (Plan(partition), _waiting[partition]);
             foreach (var request in requests)
             {
-                if (FindRejection(plan, request.Permits) is { } rejection)
+                if (plan.FindAnswer(request.Permits) is { } answer)
                 {
-                    request.TrySetResult(rejection);
+                    request.TrySetResult(answer);
                 }
             }
 
             requests.RemoveAll(request => request.Task.IsCompleted);
             if (requests.Count > 0)
             {
-                return plan.Write(requests);
+                return plan.FindStep(requests);
             }
 
             _waiting.Remove(partition);
@@ -213,34 +209,62 @@ internal sealed class CountedLimit(QuotaCluster cluster, QuotaOptions rule)
         }
     }
 
-    // Returns false after a conflict.
-    private async Task<bool> TryWriteAsync(PermitWrite write)
+    // Returns whether the step has stored permits.
+    private async Task<bool> RunAsync(PermitStep step)
     {
-        using var limit = new CancellationTokenSource(CountRule.RequestTime, cluster.Time);
-        var transaction = new EtcdTransaction();
-        foreach (var put in write.Puts)
-        {
-            transaction.Put(put.Key, put.Value, put.Revision);
-        }
-
-        var result = await cluster.Connection.WriteAsync(transaction, limit.Token).ConfigureAwait(false);
-        lock (_gate)
-        {
-            _table.Apply(transaction.KeysAfter(result), write.Puts.Select(put => put.Key));
-        }
-
-        foreach (var request in write.Requests.Where(request =>
-            result.IsApplied && cluster.Time.GetElapsedTime(request.BeginTimestamp) <= CountRule.RequestTime))
+        using var limit = new CancellationTokenSource(CountRule.RequestTime, _cluster.Time);
+        var isStored = await TryStoreAsync(step, limit.Token).ConfigureAwait(false);
+        foreach (var request in step.Requests.Where(request =>
+            isStored && _cluster.Time.GetElapsedTime(request.BeginTimestamp) <= CountRule.RequestTime))
         {
             request.TrySetResult(QuotaLease.Acquired);
         }
 
-        return result.IsApplied;
+        return isStored;
     }
 
-    private void Reject(PermitWrite write, string reason)
+    private async Task<bool> TryStoreAsync(PermitStep step, CancellationToken limit)
     {
-        write.Requests.ForEach(request => request.TrySetResult(QuotaLease.Rejected(CountRule.RequestTime)));
-        cluster.ReportFailure(reason);
+        switch (step)
+        {
+            case PermitStep.WriteEtcdKey write:
+                var result = await _cluster.Connection.WriteAsync(write.Transaction, limit).ConfigureAwait(false);
+                lock (_gate)
+                {
+                    _table.Apply(write.Transaction.KeysAfter(result), write.Key);
+                }
+
+                return result.IsApplied;
+            case PermitStep.WriteKeyValue write:
+                var (isWritten, stored) = await _cluster.KeyValues.TryWriteAsync(write, limit).ConfigureAwait(false);
+                Remember(write.Key, stored);
+                return isWritten;
+            case PermitStep.Remember write:
+                Remember(write.Key, new RecentRecords.Entry(Revision: 0, write.Record, ConfirmedAt: 0));
+                return true;
+            case PermitStep.ReadKeyValue read:
+                Remember(read.Key, await _cluster.KeyValues.ReadAsync(read.Key, limit).ConfigureAwait(false));
+                return false;
+            case PermitStep.ExtendMarker extension:
+                // Until the watch shows the new marker, the next step repeats this one, without an effect.
+                await _cluster.Connection.WriteAsync(extension.Transaction, limit).ConfigureAwait(false);
+                return false;
+            default:
+                throw new ArgumentException($"The step {step.GetType().Name} is unknown.", nameof(step));
+        }
+    }
+
+    private void Remember(string key, RecentRecords.Entry entry)
+    {
+        lock (_gate)
+        {
+            _table.Recent.Set(key, entry);
+        }
+    }
+
+    private void Reject(PermitStep step, string reason)
+    {
+        step.Requests.ForEach(request => request.TrySetResult(QuotaLease.Rejected(CountRule.RequestTime)));
+        _cluster.ReportFailure(reason);
     }
 }

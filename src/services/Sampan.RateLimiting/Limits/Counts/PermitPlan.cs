@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using System.Threading.RateLimiting;
+using Sampan.Earlier;
 using Sampan.Quotas;
 
 namespace Sampan.Limits.Counts;
@@ -9,76 +10,111 @@ internal sealed class PermitPlan
 {
     private const int NameLengthMax = 64;
 
+    // No watch reports a reset in the key-value store, so a record from there decides only for so long.
+    private const long TrustMilliseconds = 1000;
+
     private readonly CountTable _table;
-    private readonly QuotaKeys _keys;
     private readonly CountRule _rule;
     private readonly string _partition;
-    private readonly string _key;
     private readonly long _now;
+    private readonly OverflowMarker? _marker;
+    private readonly PermitHome _home;
+    private readonly string _key;
     private readonly long _revision;
     private readonly PermitRecord _record;
+    private readonly bool _isCurrent;
 
     /// <summary>Collects the facts. The empty partition is the quota itself.</summary>
-    public PermitPlan(CountTable table, QuotaKeys keys, CountRule rule, string partition, long now)
+    public PermitPlan(CountTable table, CountRule rule, string partition, long now)
     {
         _table = table;
-        _keys = keys;
         _rule = rule;
         _partition = partition;
-        _key = keys.Of(partition);
         _now = now;
+        _marker = table.FindMarker(now);
+        _key = table.Keys.Of(partition);
         (_revision, _record) = table.Find(_key);
-        var isWhole = partition.Length == 0;
-        Free = rule.Permits - _record.CountAt(now) - (isWhole ? table.Slots : 0);
-        NeedsPlace = !isWhole && _record.Place is null;
+        _home = new PartitionFacts(IsWhole || _revision != 0, _marker is not null, table.IsFull(rule)).Home;
+        _isCurrent = true;
+        if (_home != PermitHome.EtcdKeys)
+        {
+            _key = _marker is null ? _key : table.Keys.Of(partition, _marker);
+            (_revision, _record, var confirmedAt) = table.Recent.Find(_key);
+            _isCurrent = _home == PermitHome.Instance || now - confirmedAt is >= 0 and <= TrustMilliseconds;
+        }
+
+        Free = rule.Permits - _record.CountAt(now) - (IsWhole ? table.Slots : 0);
     }
 
-    /// <summary>The permits that are left; negative after the limit was lowered.</summary>
+    /// <summary>The permits that are left in the known record; negative after the limit was lowered.</summary>
     public long Free { get; }
 
-    /// <summary>Whether the partition is new, and the quota has no room for it.</summary>
-    public bool IsCrowdedOut => NeedsPlace && _table.Places >= _rule.Partitions;
+    private bool IsWhole => _partition.Length == 0;
 
-    private bool NeedsPlace { get; }
-
-    /// <summary>Returns the rejection of a request, or null if its permits are left.</summary>
-    public RateLimitLease? FindRejection(int permits)
+    /// <summary>Returns the answer to a request, or null if it needs the cluster.</summary>
+    public RateLimitLease? FindAnswer(int permits)
     {
-        var missing = Math.Max(permits, 1) - Free;
-        if (missing <= 0 && !IsCrowdedOut)
+        if (!_isCurrent)
         {
             return null;
         }
 
-        // The ends of other partitions and of slots are not known here.
+        var missing = Math.Max(permits, 1) - Free;
+        if (missing <= 0)
+        {
+            return permits == 0 ? QuotaLease.Acquired : null;
+        }
+
+        // The ends of slots are not known here.
         var end = _record.FindEndOf(missing, _now);
         return QuotaLease.Rejected(end is { } known ? TimeSpan.FromMilliseconds(known - _now) : _rule.Lifetime);
     }
 
-    /// <summary>Returns the write for the first requests that fit together. Each must fit alone.</summary>
-    public PermitWrite Write(IEnumerable<PermitRequest> waiting)
+    /// <summary>Returns the next step for requests that have no answer.</summary>
+    public PermitStep FindStep(List<PermitRequest> waiting)
     {
+        // A write checks the revision, so it can start from an old record. Every other answer needs the present one.
+        if (waiting.Exists(request => request.Permits == 0 || request.Permits > Free))
+        {
+            return new PermitStep.ReadKeyValue([.. waiting], _key);
+        }
+
+        var end = _rule.EndOf(_now);
+        if (_home == PermitHome.KeyValues && _marker is { } marker && marker.End < end)
+        {
+            var extended = marker with { End = end + _rule.Reserve };
+            var extension = new EtcdTransaction().Put(_table.Keys.Overflow, extended.ToJson(), _table.MarkerRevision);
+            return new PermitStep.ExtendMarker([.. waiting], extension);
+        }
+
         var requests = new List<PermitRequest>();
-        var count = 0;
-        foreach (var request in waiting.TakeWhile(one => count == 0 || (long)count + one.Permits <= Free))
+        var count = 0L;
+        foreach (var request in waiting.TakeWhile(one => count + one.Permits <= Free))
         {
             requests.Add(request);
             count += request.Permits;
         }
 
-        var place = NeedsPlace ? _table.FindPlace(_rule.Partitions) : _record.Place;
-        var record = _record.Add(count, _rule.EndOf(_now), _now) with
+        var record = _record.Add(count, end, _now) with
         {
-            Partition = _partition.Length == 0 ? null : PlainText.Line(_partition, NameLengthMax),
-            Place = place,
+            Partition = IsWhole ? null : PlainText.Line(_partition, NameLengthMax),
             Write = RandomNumberGenerator.GetHexString(16, lowercase: true),
         };
-        List<PermitWrite.Put> puts = [new(_key, record.ToJson(), _revision)];
-        if (NeedsPlace && place is { } number)
+        return _home switch
         {
-            puts.Add(new(QuotaKeys.Numbered(_keys.Places, number), string.Empty, Revision: 0));
-        }
+            PermitHome.KeyValues => new PermitStep.WriteKeyValue(requests, _key, record, _revision),
+            PermitHome.Instance => new PermitStep.Remember(requests, _key, record),
+            _ => new PermitStep.WriteEtcdKey(requests, _key, TransactionOf(record)),
+        };
+    }
 
-        return new PermitWrite(requests, puts);
+    private EtcdTransaction TransactionOf(PermitRecord record)
+    {
+        var stored = IsWhole ? record : record with { Place = record.Place ?? ReservedPlaces.None };
+        var transaction = new EtcdTransaction().Put(_key, stored.ToJson(), _revision);
+
+        // With a marker that this instance has not seen yet, the key-value store may already count the partition.
+        var isNew = !IsWhole && _revision == 0;
+        return isNew ? transaction.Require(_table.Keys.Overflow, _table.MarkerRevision) : transaction;
     }
 }

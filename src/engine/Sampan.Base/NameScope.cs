@@ -1,0 +1,68 @@
+namespace Sampan.Base;
+
+/// <summary>
+/// The owner of an application's default names. The root and the topic prefix are its environment. Stored data has
+/// these names, so they never change.
+/// </summary>
+/// <param name="Root">The beginning of the environment's etcd keys.</param>
+/// <param name="TopicPrefix">The beginning of its topics and consumer groups; empty if it has none.</param>
+/// <param name="Service">The name of the service; null if the application has none.</param>
+internal sealed record NameScope(string Root, string TopicPrefix, string? Service)
+{
+    /// <summary>The root of an application that states none.</summary>
+    public const string DefaultRoot = "/sampan";
+
+    /// <summary>The topic in which the cluster holds back the delayed messages of all environments.</summary>
+    public const string DelayedTopic = "sampan.delayed";
+
+    /// <summary>The beginning of the keys of all default caches.</summary>
+    public const string Caches = "cache/";
+
+    /// <summary>The beginning of the keys of the default inbox in the key-value store.</summary>
+    public const string Inbox = "sampan-inbox/";
+
+    /// <summary>The scope of an application that states nothing.</summary>
+    public static NameScope Default { get; } = new(DefaultRoot, string.Empty, Service: null);
+
+    /// <summary>Whether the application states neither a root nor a topic prefix.</summary>
+    public bool IsDefaultEnvironment => Root is DefaultRoot && TopicPrefix.Length == 0;
+
+    /// <summary>The name of the environment, without slashes and spaces.</summary>
+    public string Environment => $"{Uri.EscapeDataString(Root)},{Uri.EscapeDataString(TopicPrefix)}";
+
+    /// <summary>The beginning of the keys of the default cache.</summary>
+    public string CachePrefix
+    {
+        get
+        {
+            if (!IsDefaultEnvironment)
+            {
+                return $"{Caches}@{Service},{Environment}/";
+            }
+
+            return Service is null ? Caches : $"{Caches}@{Service}/";
+        }
+    }
+
+    /// <summary>
+    /// Returns the beginning of the keys in which an inbox records the consumer groups of a topic. No step has this
+    /// name, because its '@' would be escaped.
+    /// </summary>
+    /// <param name="inbox">The beginning of the inbox's keys.</param>
+    /// <param name="fullTopic">The topic with its prefix.</param>
+    public static string GroupRecordsOf(string inbox, string fullTopic) => $"{inbox}@groups/{fullTopic}/";
+
+    /// <summary>Returns the full name of a topic.</summary>
+    public string TopicOf(string topic) => TopicPrefix + topic;
+
+    /// <summary>Returns the full name of a consumer group; null if there is neither a group nor a service.</summary>
+    /// <param name="stated">The group that the application has stated, if any.</param>
+    public string? GroupOf(string? stated) => (stated ?? Service) is { } group ? TopicPrefix + group : null;
+
+    /// <summary>
+    /// Returns the full name of a topic in a write of the key-value store. Such a write can have the full name already,
+    /// because a client outside of a service has no scope.
+    /// </summary>
+    public string TopicOfWrite(string topic) =>
+        topic is DelayedTopic || topic.StartsWith(TopicPrefix, StringComparison.Ordinal) ? topic : TopicOf(topic);
+}

@@ -1,0 +1,164 @@
+using System.Text.Json;
+using Grpc.Core;
+using Quartz;
+using Sampan.JobStorage;
+using static Sampan.Earlier.DefaultSchedulerRules;
+
+namespace Sampan.Earlier;
+
+/// <summary>
+/// Finds the keys of a scheduler that has the name of its service by default. Up to version 0.4, all such schedulers
+/// had Quartz's default name. A service whose jobs are there stays there: instances of 0.4 would not see moved jobs.
+/// </summary>
+internal sealed class DefaultScheduler(EtcdConnection cluster, string service, QuartzJson json)
+{
+    private const string EarlierName = QuartzSchedulerOptions.DefaultInstanceName;
+
+    private readonly JobPaths _own = new(cluster.Root, service);
+    private readonly JobPaths _earlier = new(cluster.Root, EarlierName);
+
+    /// <summary>Returns the keys, and records the choice for all later starts.</summary>
+    /// <exception cref="EtcdException">The cluster refused the request or did not answer.</exception>
+    /// <exception cref="JobPersistenceException">The application must state the name.</exception>
+    public async Task<JobPaths> FindAsync(CancellationToken cancellation)
+    {
+        while (true)
+        {
+            var own = await ReadSideAsync(_own, cancellation).ConfigureAwait(false);
+            var earlier = await ReadSideAsync(_earlier, cancellation).ConfigureAwait(false);
+            var (ownUse, earlierUse) = await FindUsesAsync(own, earlier, cancellation).ConfigureAwait(false);
+            var other = earlier?.Applications.Append(earlier.Record?.Service)
+                .FirstOrDefault(name => name is not null && !IsService(name));
+            var paths = Choose(ownUse, earlierUse, hasOther: other is not null) switch
+            {
+                Choice.Own => _own,
+                Choice.Earlier when earlier is not null => _earlier,
+                Choice.Earlier => throw Refusal(
+                    $"its jobs are stored under the name {EarlierName}, which its user may not read. Run "
+                    + $"`sampan grant {service} --scheduler {EarlierName}`."),
+                Choice.RefuseShared => throw Refusal(
+                    $"it can have jobs in the scheduler {EarlierName}, which {PlainText.Name(other ?? "")} uses too. "
+                    + $"Set InstanceName to \"{service}\" for a new schedule of its own, or to \"{EarlierName}\" to "
+                    + "keep the stored jobs."),
+                _ => throw Refusal(
+                    $"it has a schedule under its own name, but other instances of it run as {EarlierName}. Set "
+                    + "InstanceName to one of the two names in all instances."),
+            };
+
+            var isRecorded = ownUse is Use.Chosen || earlierUse is Use.Chosen;
+            if (isRecorded || await TryRecordAsync(paths, own, earlier, cancellation).ConfigureAwait(false))
+            {
+                return paths;
+            }
+        }
+    }
+
+    // Returns null for a missing or wrong record.
+    private static Record? Parse(EtcdKeyValue? key) => key is null ? null : RecordReader.ReadDocument(key, () =>
+    {
+        using var document = JsonDocument.Parse(key.Value);
+        return new Record(document.RootElement.Text("service"), document.RootElement.Text("scheduler"));
+    });
+
+    private async Task<(Use Own, Use Earlier)> FindUsesAsync(Side? own, Side? earlier, CancellationToken cancellation)
+    {
+        var (ownUse, earlierUse) = (UseOf(own), UseOf(earlier));
+        if (own?.Record?.Scheduler is EarlierName || IsService(earlier?.Record?.Service))
+        {
+            return (ownUse, Use.Chosen);
+        }
+
+        if (IsService(own?.Record?.Scheduler))
+        {
+            return (Use.Chosen, earlierUse);
+        }
+
+        if (ownUse is Use.None && await HasJobsAsync(_own, cancellation).ConfigureAwait(false))
+        {
+            ownUse = Use.Jobs;
+        }
+
+        if (earlierUse is Use.None && await HasJobsAsync(_earlier, cancellation).ConfigureAwait(false))
+        {
+            earlierUse = Use.Jobs;
+        }
+
+        return (ownUse, earlierUse);
+    }
+
+    private Use UseOf(Side? side)
+    {
+        if (side is null)
+        {
+            return Use.Denied;
+        }
+
+        return side.Applications.Exists(IsService) ? Use.Running : Use.None;
+    }
+
+    // An instance runs exactly the jobs whose classes it has.
+    private async Task<bool> HasJobsAsync(JobPaths paths, CancellationToken cancellation) =>
+        (await ReadAsync(paths, JobPaths.Jobs, cancellation).ConfigureAwait(false)).All<StoredJob>()
+            .Any(job => job.TryOpen(json, out _) is not null);
+
+    // Returns null if the user may not read the keys.
+    private async Task<Side?> ReadSideAsync(JobPaths paths, CancellationToken cancellation)
+    {
+        try
+        {
+            var nodes = await ReadAsync(paths, JobPaths.Nodes, cancellation).ConfigureAwait(false);
+            var keys = await cluster.ReadAsync(EtcdRange.Key(paths.OfChoice), cancellation).ConfigureAwait(false);
+            var record = keys.Find(paths.OfChoice);
+            return new Side([.. nodes.Nodes.Select(node => node.Application)], Parse(record), record?.ModRevision ?? 0);
+        }
+        catch (EtcdException denial) when (denial.Code is StatusCode.PermissionDenied)
+        {
+            return null;
+        }
+    }
+
+    private async Task<JobTables> ReadAsync(JobPaths paths, string kind, CancellationToken cancellation)
+    {
+        var keys = await cluster.ReadAsync(EtcdRange.Prefix($"{paths.Prefix}{kind}/"), cancellation)
+            .ConfigureAwait(false);
+        var tables = new JobTables(paths);
+        tables.Reset(keys.All.Values);
+        return tables;
+    }
+
+    // The key under the own name makes all instances of a service agree. The other key keeps a second service out.
+    private async Task<bool> TryRecordAsync(JobPaths chosen, Side? own, Side? earlier, CancellationToken cancellation)
+    {
+        if (own is null && earlier is null)
+        {
+            return true;
+        }
+
+        // Readers of the history take the value for an empty page.
+        var value = $$"""
+            {"format":1,"runs":[],"service":"{{JsonEncodedText.Encode(service)}}",
+            "scheduler":"{{JsonEncodedText.Encode(chosen.Scheduler)}}"}
+            """;
+        var change = new EtcdTransaction();
+        if (own is not null)
+        {
+            change.Put(_own.OfChoice, value, own.Revision);
+        }
+
+        if (earlier is not null && chosen == _earlier)
+        {
+            change.Put(_earlier.OfChoice, value, earlier.Revision);
+        }
+
+        return (await cluster.WriteAsync(change, cancellation).ConfigureAwait(false)).IsApplied;
+    }
+
+    private bool IsService(string? name) => string.Equals(name, service, StringComparison.Ordinal);
+
+    private JobPersistenceException Refusal(string reason) =>
+        new($"The scheduler of {service} cannot start: {reason}");
+
+    private sealed record Record(string? Service, string? Scheduler);
+
+    private sealed record Side(List<string?> Applications, Record? Record, long Revision);
+}

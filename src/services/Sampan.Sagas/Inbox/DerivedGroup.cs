@@ -1,0 +1,70 @@
+using Sampan.Base;
+
+namespace Sampan.Inbox;
+
+/// <summary>
+/// A consumer group that has the name of its service. After a renaming, it would be a new group, which handles all
+/// messages again. So each inbox records the group together with the class of its handler.
+/// </summary>
+/// <param name="Topic">The full name of the topic.</param>
+/// <param name="Group">The full name of the group.</param>
+/// <param name="Handler">The handler's class, without the namespace, which often changes with the service.</param>
+/// <param name="TopicPrefix">The beginning of both full names.</param>
+internal sealed record DerivedGroup(string Topic, string Group, string Handler, string TopicPrefix)
+{
+    /// <summary>What an inbox does with the group.</summary>
+    public enum Verdict
+    {
+        /// <summary>The group is recorded already.</summary>
+        Accept = 0,
+
+        /// <summary>The group is accepted, and must be recorded.</summary>
+        Record = 1,
+
+        /// <summary>The group would repeat the effects of another one.</summary>
+        Refuse = 2,
+    }
+
+    /// <summary>The name under which the inbox records the group's messages.</summary>
+    public string Receiver => $"{Topic}.{Group}";
+
+    /// <summary>Decides about a group.</summary>
+    /// <param name="isRecorded">Whether the handler is recorded with this group.</param>
+    /// <param name="hasOther">Whether the handler is recorded with another group.</param>
+    /// <param name="hasMessages">Whether the inbox has messages of this group, which therefore is not new.</param>
+    public static Verdict Decide(bool isRecorded, bool hasOther, bool hasMessages)
+    {
+        if (isRecorded)
+        {
+            return Verdict.Accept;
+        }
+
+        return hasOther && !hasMessages ? Verdict.Refuse : Verdict.Record;
+    }
+
+    /// <summary>Returns whether the inbox must record the group. Throws if it must refuse it.</summary>
+    /// <param name="recorded">The groups that are recorded for the topic and the handler.</param>
+    /// <param name="hasMessages">Looks for a message of this group, which can take long.</param>
+    public async Task<bool> NeedsRecordAsync(IReadOnlyList<string> recorded, Func<Task<bool>> hasMessages)
+    {
+        var isRecorded = recorded.Contains(Group, StringComparer.Ordinal);
+        var hasOther = recorded.Any(one => !string.Equals(one, Group, StringComparison.Ordinal));
+        var isOld = hasOther && !isRecorded && await hasMessages().ConfigureAwait(false);
+        var verdict = Decide(isRecorded, hasOther, isOld);
+        if (verdict == Verdict.Refuse)
+        {
+            var earlier = Stated(recorded[0]);
+            throw new RenamedServiceException(
+                $"{Handler} has handled \"{Topic}\" in this database as the service \"{earlier}\". As the service "
+                + $"\"{Stated(Group)}\", it would get a new consumer group, and handle all messages again. If you have "
+                + $"renamed the service, add .Group(\"{earlier}\") to the handler. If this is a second service, add "
+                + $".Group(\"{Stated(Group)}\").");
+        }
+
+        return verdict == Verdict.Record;
+    }
+
+    // Returns the name of a group as the application would state it.
+    private string Stated(string group) =>
+        PlainText.Name(group.StartsWith(TopicPrefix, StringComparison.Ordinal) ? group[TopicPrefix.Length..] : group);
+}

@@ -1,0 +1,122 @@
+using System.Diagnostics.CodeAnalysis;
+using System.Reflection;
+using System.Runtime.CompilerServices;
+using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Options;
+using Sampan.Following;
+using Sampan.Sections;
+
+namespace Sampan.Hosts;
+
+/// <summary>
+/// Rejects a release that would make options invalid which the application binds and validates. It creates the options
+/// with the application's own factory, so each <c>Configure</c>, <c>PostConfigure</c> and validator has its effect.
+/// </summary>
+internal sealed class ValidatedOptions(IServiceCollection registered, IServiceProvider services) : IHostedService
+{
+    private const string Reflects = "Creates the options of the application, whose types are not known here.";
+
+    /// <inheritdoc/>
+    [UnconditionalSuppressMessage(
+        "Trimming", "IL2026", Justification = "Options whose members were trimmed cannot be created, and are skipped.")]
+    public Task StartAsync(CancellationToken cancellationToken)
+    {
+        if (RuntimeFeature.IsDynamicCodeSupported)
+        {
+            Use(FindChecks());
+        }
+
+        return Task.CompletedTask;
+    }
+
+    /// <inheritdoc/>
+    public Task StopAsync(CancellationToken cancellationToken)
+    {
+        Use([]);
+        return Task.CompletedTask;
+    }
+
+    private void Use(List<ProgramCheck> checks)
+    {
+        var sources = (services.GetService<IConfiguration>() as IConfigurationRoot)?.Providers ?? [];
+        foreach (var source in sources.OfType<SampanConfigurationProvider>())
+        {
+            source.ProgramChecks = checks;
+        }
+    }
+
+    [RequiresDynamicCode(Reflects)]
+    [RequiresUnreferencedCode(Reflects)]
+    private List<ProgramCheck> FindChecks()
+    {
+        var find = typeof(ValidatedOptions).GetMethod(nameof(ChecksOf), BindingFlags.Instance | BindingFlags.NonPublic);
+        var types = registered.Select(service => service.ServiceType)
+            .Where(type => type.IsConstructedGenericType)
+            .Where(type => type.GetGenericTypeDefinition() == typeof(IValidateOptions<>))
+            .Select(type => type.GenericTypeArguments[0]).Distinct();
+        var checks = new List<ProgramCheck>();
+        foreach (var type in types)
+        {
+            checks.AddRange(find?.MakeGenericMethod(type).Invoke(this, []) as List<ProgramCheck> ?? []);
+        }
+
+        return checks;
+    }
+
+    // Binding options to a configuration registers a source of change tokens with their name.
+    [RequiresUnreferencedCode(Reflects)]
+    private List<ProgramCheck> ChecksOf<[DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.All)] T>()
+        where T : class
+    {
+        using var scope = services.CreateScope();
+        return
+        [
+            .. scope.ServiceProvider.GetServices<IOptionsChangeTokenSource<T>>()
+                .Select(source => source.Name ?? Options.DefaultName).Distinct(StringComparer.Ordinal)
+                .Select(name => new ProgramCheck($"{typeof(T).Name} {name}".TrimEnd(), () => Prepare<T>(name))),
+        ];
+    }
+
+    // What is already wrong, such as an option that this service never uses, must not block every release.
+    [RequiresUnreferencedCode(Reflects)]
+    private Func<string?>? Prepare<[DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.All)] T>(string name)
+        where T : class
+    {
+        var before = Validate<T>(name);
+        if (before.Failure is not null)
+        {
+            return null;
+        }
+
+        return () =>
+        {
+            var after = Validate<T>(name);
+            return after.Failure ?? after.Nested.Except(before.Nested, StringComparer.Ordinal).FirstOrDefault();
+        };
+    }
+
+    [RequiresUnreferencedCode(Reflects)]
+    private Findings Validate<[DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.All)] T>(string name)
+        where T : class
+    {
+        try
+        {
+            using var scope = services.CreateScope();
+            var options = scope.ServiceProvider.GetRequiredService<IOptionsFactory<T>>().Create(name);
+            var hasAnnotations = scope.ServiceProvider.GetServices<IValidateOptions<T>>()
+                .OfType<DataAnnotationValidateOptions<T>>()
+                .Any(validator => string.Equals(validator.Name ?? name, name, StringComparison.Ordinal));
+            var nested = hasAnnotations ? NestedAnnotations.FindMistakes(options) : [];
+            return new Findings(Failure: null, [.. nested.Select(one => $"{one.Path}: {one.Result.ErrorMessage}")]);
+        }
+        catch (Exception exception)
+        {
+            // The code belongs to the application, and can throw any exception.
+            return new Findings(exception.Message, Nested: []);
+        }
+    }
+
+    private sealed record Findings(string? Failure, string[] Nested);
+}

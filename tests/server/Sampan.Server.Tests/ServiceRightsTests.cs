@@ -1,0 +1,115 @@
+using System.Text;
+using Google.Protobuf;
+using Sampan.Claims;
+using Sampan.Etcd.Machine.Users;
+using Sampan.Protocol.Auth;
+using Sampan.Server.Users;
+using static Sampan.Protocol.Auth.Permission.Types.Type;
+
+namespace Sampan.Server.Tests;
+
+/// <summary>Tests what <c>sampan grant</c> and claims give to the role of a service.</summary>
+public sealed class ServiceRightsTests
+{
+    private static readonly ServiceRights _plain = new("pay", "/sampan");
+
+    private static readonly ServiceRights _named = _plain with
+    {
+        Documents = ["payroll", "shards-crm"],
+        Sagas = ["salary"],
+        Schedulers = ["night/ly"],
+        Locks = ["order-"],
+        Handled = ["bills"],
+    };
+
+    [Theory]
+    [InlineData("config/pay/current", "r", "r")]
+    [InlineData("config/shared/current", "r", "r")]
+    [InlineData("config/payroll/current", "", "r")]
+    [InlineData("config/shards-crm/current", "", "r")]
+    [InlineData("applied/pay/a", "rw", "rw")]
+    [InlineData("applied/payroll/a", "", "")]
+    [InlineData("applied/shards-crm/a", "", "rw")]
+    [InlineData("services/payroll/a", "r", "r")]
+    [InlineData("sagas/salary/open/a", "", "rw")]
+    [InlineData("sagas/salary2/open/a", "", "")]
+    [InlineData("jobs/pay/nodes/1", "rw", "rw")]
+    [InlineData("jobs/pay%history/default", "rw", "rw")]
+    [InlineData("jobs/payroll/nodes/1", "", "")]
+    [InlineData("jobs/night%2Fly/nodes/1", "", "rw")]
+    [InlineData("locks/pay/1", "rw", "rw")]
+    [InlineData("locks/pay%2Fimport/1", "rw", "rw")]
+    [InlineData("locks/payroll/1", "", "")]
+    [InlineData("locks/order-17/1", "", "rw")]
+    [InlineData("locks/quota:calls/1", "rw", "rw")]
+    [InlineData("locks/handover.pay.bills/1", "", "rw")]
+    [InlineData("claims/payroll/saga/salary", "", "")]
+    [InlineData("kv//sampan/quotas/api/a", "rw", "rw")]
+    [InlineData("kv//staging/quotas/api/a", "", "")]
+    [InlineData("kv/cache/@pay/a", "rw", "rw")]
+    [InlineData("kv/cache/@payroll/a", "", "")]
+    [InlineData("kv/sampan-inbox/bills.pay/1", "", "rw")]
+    [InlineData("kv/sampan-inbox/bills.payroll/1", "", "")]
+    public void A_service_gets_its_own_keys_and_those_that_options_name(string key, string plain, string named)
+    {
+        Assert.Equal(plain, AccessOf(RoleOf(_plain), $"/sampan/{key}"));
+        Assert.Equal(named, AccessOf(RoleOf(_named), $"/sampan/{key}"));
+    }
+
+    [Theory]
+    [InlineData("saga/salary", null, false, true)]
+    [InlineData("saga/salary", null, true, false)]
+    [InlineData("saga/salary", "/sampan/sagas/salary/", false, false)]
+    [InlineData("saga/salary", "/sampan/sagas/salary/signals/", false, false)]
+    [InlineData("saga/salary", "/sampan/sagas/salary2/", false, true)]
+    [InlineData("saga/salary", "/staging/sagas/salary/", false, true)]
+    [InlineData("saga/salary", "/sampan/sagas/", false, true)]
+    [InlineData("saga/salary", "/", false, true)]
+    [InlineData("scheduler/reports", null, false, true)]
+    [InlineData("scheduler/reports", "/sampan/jobs/reports%history/", false, false)]
+    [InlineData("scheduler/pay", null, false, false)]
+    [InlineData("lock/invoices", null, false, true)]
+    [InlineData("lock/invoices", "/sampan/locks/inv", false, false)]
+    public void A_claim_is_granted_only_for_a_new_name(string claim, string? ofOther, bool hasKeys, bool isGranted)
+    {
+        var (role, name) = (RoleOf(_plain), DeclaredName.Parse(claim)!);
+        var other = new AuthRole("other", ofOther is null ? [] : [Allow(ofOther)]);
+
+        var granted = ClaimRules.Grant(role, "/sampan", name, [role, other], hasKeys);
+
+        Assert.Equal(isGranted ? name.PrefixesIn("/sampan").Select(Allow) : [], granted);
+    }
+
+    [Theory]
+    [InlineData("config/payroll")]
+    [InlineData("saga/")]
+    [InlineData("saga")]
+    public void Other_keys_are_no_claims(string claim) => Assert.Null(DeclaredName.Parse(claim));
+
+    [Fact]
+    public void Claims_count_only_in_granted_roots_and_cannot_grow_a_role_forever()
+    {
+        var role = RoleOf(_plain with { Root = "/staging", Keys = ["claims/pay/"] });
+        var full = new AuthRole("pay", [.. Enumerable.Range(0, ClaimRules.PermissionsMax).Select(i => Allow($"{i}/"))]);
+
+        Assert.Equal(["/staging"], ClaimRules.RootsOf(role));
+        Assert.Empty(ClaimRules.Grant(full, "/sampan", new(DeclaredName.Saga, "salary"), [full], hasKeys: false));
+    }
+
+    private static AuthRole RoleOf(ServiceRights rights) => new(rights.Service, [.. rights.ListMissing([])]);
+
+    private static Permission Allow(string prefix) => new()
+    {
+        Key = ByteString.CopyFromUtf8(prefix),
+        RangeEnd = ByteString.CopyFrom(ClaimRules.RangeOf(prefix).End.Span),
+        PermType = Readwrite,
+    };
+
+    private static string AccessOf(AuthRole role, string key)
+    {
+        return (Allows(Read) ? "r" : string.Empty) + (Allows(Write) ? "w" : string.Empty);
+
+        bool Allows(Permission.Types.Type type) =>
+            role.RangesFor(type).Any(range => range.Contains(Encoding.UTF8.GetBytes(key)));
+    }
+}

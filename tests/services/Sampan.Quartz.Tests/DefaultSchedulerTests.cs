@@ -1,0 +1,117 @@
+using Microsoft.Extensions.DependencyInjection;
+using Quartz;
+using Sampan.Jobs;
+using Sampan.TestClusters;
+using Sampan.TestSupport;
+using Sampan.TestSupport.Network;
+
+namespace Sampan.Quartz.Tests;
+
+/// <summary>
+/// A scheduler without a stated name belongs to its service. An instance that states Quartz's default name stores the
+/// same keys as one of version 0.4.
+/// </summary>
+[Collection(JobTests.Name)]
+[Trait("Level", "Slow")]
+public sealed class DefaultSchedulerTests(SharedStores stores)
+{
+    private const string Earlier = QuartzSchedulerOptions.DefaultInstanceName;
+
+    private static readonly TriggerKey _cleanup = new("cleanup");
+    private static readonly DateTimeOffset _later = new(2099, 1, 1, 0, 0, 0, TimeSpan.Zero);
+
+    // Each test has a root of its own, because all would share the earlier name.
+    private readonly string _root = $"/{Guid.NewGuid():N}";
+
+    [Fact]
+    public async Task Two_services_keep_their_triggers_of_the_same_name()
+    {
+        await using var billing = await CreateAsync("billing");
+        await using var orders = await CreateAsync("orders");
+
+        Assert.Equal("billing", billing.Scheduler.SchedulerName);
+        Assert.Equal(["billing DEFAULT.cleanup", "orders DEFAULT.cleanup"], await ListAsync(orders));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_service_keeps_the_keys_of_version_0_4_also_after_an_outage(bool hasOutage)
+    {
+        await using var old = await CreateAsync("billing", stated: Earlier);
+        await old.Scheduler.ScheduleJob(
+            TriggerBuilder.Create().WithIdentity("due").ForJob("cleanup").StartNow().Build());
+        await using var link = new Link((await stores.GetAsync(ServerKind.Sampan)).Addresses[0]);
+        if (hasOutage)
+        {
+            link.Cut();
+        }
+
+        await using var next = await CreateAsync("billing", link: hasOutage ? link : null);
+        next.Probe.Work = (_, _) => throw new InvalidOperationException("no paper");
+        await next.StartAsync();
+        link.Open();
+
+        await next.Probe.NextAsync("due");
+        var alarms = new ClusterAlarms(old.Services.GetRequiredService<EtcdConnection>());
+        var raised = await Poll.UntilAsync(() => alarms.ReadAsync(), found => found.Count > 0);
+        Assert.Equal($"jobs.{Earlier}", Assert.Single(raised).Name);
+        Assert.All(await ListAsync(old), trigger => Assert.StartsWith(Earlier, trigger, StringComparison.Ordinal));
+
+        // The choice also holds while the schedule is empty.
+        await next.Scheduler.Shutdown(waitForJobsToComplete: true);
+        await old.Scheduler.Clear();
+        await using var restarted = await CreateAsync("billing");
+        Assert.Equal([$"{Earlier} DEFAULT.cleanup"], await ListAsync(old));
+        Assert.Equal(Earlier, Assert.Single(await EditorOf(old).ReadHistoryAsync(default)).Scheduler);
+    }
+
+    [Fact]
+    public async Task A_second_service_with_jobs_under_the_earlier_name_must_state_a_name()
+    {
+        await (await CreateAsync("billing", stated: Earlier)).DisposeAsync();
+        await using var billing = await CreateAsync("billing");
+
+        var refusal = await Assert.ThrowsAnyAsync<SchedulerException>(() => CreateAsync("orders"));
+
+        Assert.Contains(
+            "which billing uses too. Set InstanceName to \"orders\"", $"{refusal}", StringComparison.Ordinal);
+        await (await CreateAsync("orders", stated: Earlier)).DisposeAsync();
+        await using var orders = await CreateAsync("orders", stated: "orders");
+        Assert.Equal([$"{Earlier} DEFAULT.cleanup", "orders DEFAULT.cleanup"], await ListAsync(orders));
+    }
+
+    [Fact]
+    public async Task The_jobs_of_another_service_under_the_earlier_name_are_left_alone()
+    {
+        var cluster = await stores.GetAsync(ServerKind.Sampan);
+        await using var old = await CreateAsync("billing", stated: Earlier);
+        var path = $"{_root}/jobs/{Earlier}/jobs/DEFAULT/cleanup";
+        var job = await old.Services.GetRequiredService<EtcdConnection>().ReadAsync(EtcdRange.Key(path), default);
+        await cluster.PutAsync(path, job.Find(path)!.Text.Replace("ProbeJob", "BillingJob", StringComparison.Ordinal));
+        await cluster.PutAsync($"{_root}/jobs/{Earlier}/nodes/7f", """{"instance":"a","application":"billing"}""");
+
+        await using var orders = await CreateAsync("orders");
+
+        Assert.Equal([$"{Earlier} DEFAULT.cleanup", "orders DEFAULT.cleanup"], await ListAsync(orders));
+    }
+
+    private static JobEditor EditorOf(JobProgram program) =>
+        new(program.Services.GetRequiredService<EtcdConnection>(), TimeProvider.System);
+
+    private static async Task<IEnumerable<string>> ListAsync(JobProgram program) =>
+        (await EditorOf(program).ReadAsync(default)).Select(job => $"{job.Scheduler} {job.Trigger}");
+
+    private async Task<JobProgram> CreateAsync(string service, string? stated = null, Link? link = null) =>
+        await JobProgram.CreateAsync(
+            link?.Address ?? $"{(await stores.GetAsync(ServerKind.Sampan)).Addresses[0]}",
+            stated,
+            quartz =>
+            {
+                quartz.Services.AddSingleton(new ServiceName(service));
+                quartz.ScheduleJob<ProbeJob>(
+                    trigger => trigger.WithIdentity(_cleanup).StartAt(_later), job => job.WithIdentity("cleanup"));
+            },
+            requestTimeout: link is null ? null : TimeSpan.Zero,
+            root: _root);
+}
