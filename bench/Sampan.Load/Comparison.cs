@@ -81,11 +81,13 @@ internal sealed class Comparison
         results.Add(await MeasureAsync(cluster, isEtcd, LoadKind.Page, 16, cancellation));
         foreach (var result in results)
         {
-            await Console.Error.WriteLineAsync(string.Create(
+            await Console.Error.WriteLineAsync(
+                string.Create(
                 CultureInfo.InvariantCulture,
                 $"run {run + 1} {(isEtcd ? "etcd" : "sampan")} {result.Workload}: {result.Rate:F0}/s "
                 + $"p50 {result.P50:F2} "
-                + $"p99 {result.P99:F1} cpu {result.CpuMicroseconds:F0} us"));
+                + $"p99 {result.P99:F1} cpu {result.CpuMicroseconds:F0} us"),
+                cancellation);
         }
 
         return results;

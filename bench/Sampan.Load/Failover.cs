@@ -67,11 +67,12 @@ internal sealed class Failover
             }
         }
 
-        await Console.Out.WriteLineAsync("| System | Median, ms | Shortest, ms | Longest, ms |\n|---|--:|--:|--:|");
-        await Console.Out.WriteLineAsync(Describe("Sampan", ownTimes));
+        await Console.Out.WriteLineAsync(
+            "| System | Median, ms | Shortest, ms | Longest, ms |\n|---|--:|--:|--:|", cancellation);
+        await Console.Out.WriteLineAsync(Describe("Sampan", ownTimes), cancellation);
         if (etcdTimes.Count > 0)
         {
-            await Console.Out.WriteLineAsync(Describe("etcd", etcdTimes));
+            await Console.Out.WriteLineAsync(Describe("etcd", etcdTimes), cancellation);
         }
 
         return RegionRun.Median(ownTimes) <= MedianMillisecondsMax ? 0 : 1;

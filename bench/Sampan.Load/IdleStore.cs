@@ -57,7 +57,7 @@ internal sealed class IdleStore
                 "load" => await LoadAsync(store, number, words[2], words[3]),
                 _ => throw new InvalidOperationException($"unknown request: {line}"),
             };
-            await Console.Out.WriteLineAsync(answer.ToString(CultureInfo.InvariantCulture));
+            await Console.Out.WriteLineAsync(answer.ToString(CultureInfo.InvariantCulture), cancellation);
         }
     }
 

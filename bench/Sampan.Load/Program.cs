@@ -55,7 +55,7 @@ var restart = new Command(
 restart.SetAction(async (parsed, cancellation) =>
 {
     var text = await new Restart(parsed.GetValue(runs)).RunAsync(cancellation);
-    await Console.Out.WriteLineAsync(text);
+    await Console.Out.WriteLineAsync(text, cancellation);
     return 0;
 });
 root.Add(restart);
@@ -65,7 +65,7 @@ state.SetAction(async (parsed, cancellation) =>
 {
     await foreach (var text in new LargeState(parsed.GetValue(keys)).RunAsync(parsed.GetValue(only), cancellation))
     {
-        await Console.Out.WriteLineAsync(text);
+        await Console.Out.WriteLineAsync(text, cancellation);
     }
 
     return 0;
@@ -75,7 +75,7 @@ var memory = new Command("memory", "Measures the memory of a member with 100,000
 memory.SetAction(async (_, cancellation) =>
 {
     var text = await MemoryUse.RunAsync(cancellation);
-    await Console.Out.WriteLineAsync(text);
+    await Console.Out.WriteLineAsync(text, cancellation);
     return 0;
 });
 root.Add(memory);
@@ -91,7 +91,7 @@ var embedded = new Command("embedded", "Measures typed commands of an embedded s
 embedded.SetAction(async (parsed, _) =>
 {
     var text = await new Embedded(parsed.GetValue(runs), parsed.GetValue(commands)).RunAsync();
-    await Console.Out.WriteLineAsync(text);
+    await Console.Out.WriteLineAsync(text, CancellationToken.None);
     return 0;
 });
 root.Add(embedded);
@@ -121,7 +121,8 @@ root.SetAction(async (parsed, cancellation) =>
                 .Select(number => int.Parse(number, CultureInfo.InvariantCulture)),
         ]);
     await Console.Out.WriteLineAsync(
-        await comparison.RunAsync(parsed.GetValue(only), cancellation));
+        await comparison.RunAsync(parsed.GetValue(only), cancellation),
+        cancellation);
     return 0;
 });
 var parsedArguments = root.Parse(args);

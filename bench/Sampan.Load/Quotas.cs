@@ -52,7 +52,7 @@ internal sealed class Quotas
         command.SetAction(async (parsed, cancellation) =>
         {
             var counts = await new Quotas().RunAsync(TimeSpan.FromSeconds(parsed.GetValue(seconds)), cancellation);
-            await Console.Out.WriteLineAsync(Describe(counts));
+            await Console.Out.WriteLineAsync(Describe(counts), cancellation);
             return 0;
         });
 
@@ -70,7 +70,7 @@ internal sealed class Quotas
     public static async Task<IReadOnlyList<Figure>> MeasureAsync(CancellationToken cancellation)
     {
         var counts = await new Quotas().RunAsync(TimeSpan.FromMinutes(1), cancellation);
-        await Console.Error.WriteLineAsync(Describe(counts));
+        await Console.Error.WriteLineAsync(Describe(counts), cancellation);
         return
         [
             new Figure("quota of 1,000/s, allocator killed: average", counts.Average(), 950, "/s") { IsMinimum = true },
@@ -222,7 +222,8 @@ internal sealed class Quotas
             if (given > 0)
             {
                 await Console.Out.WriteLineAsync(
-                    string.Create(CultureInfo.InvariantCulture, $"{Milliseconds()} {given} ."));
+                    string.Create(CultureInfo.InvariantCulture, $"{Milliseconds()} {given} ."),
+                    cancellation);
             }
         }
 

@@ -46,7 +46,7 @@ internal sealed class Services
         {
             var services = new Services(parsed.GetValue(runs), parsed.GetValue(instances));
             var text = await services.RunAsync(cancellation);
-            await Console.Out.WriteLineAsync(text);
+            await Console.Out.WriteLineAsync(text, cancellation);
             return 0;
         });
         return command;
@@ -61,8 +61,10 @@ internal sealed class Services
         var folder = Directory.CreateTempSubdirectory("sampan-load-");
         var latencies = await new Services(runs: 1, Programs).ChangeAsync(folder.FullName, cancellation);
         folder.Delete(recursive: true);
-        await Console.Error.WriteLineAsync(string.Create(
-            CultureInfo.InvariantCulture, $"configuration: p50 {latencies.Quantile(0.5):F0} ms"));
+        await Console.Error.WriteLineAsync(
+            string.Create(
+            CultureInfo.InvariantCulture, $"configuration: p50 {latencies.Quantile(0.5):F0} ms"),
+            cancellation);
         return
         [
             new Figure("a change of the configuration, until 1,000 instances use it, p99",
@@ -98,9 +100,11 @@ internal sealed class Services
                 Failed = 0,
             };
             results.Add(one);
-            await Console.Error.WriteLineAsync(string.Create(
+            await Console.Error.WriteLineAsync(
+                string.Create(
                 CultureInfo.InvariantCulture,
-                $"{(isPeer ? "etcd" : "sampan")} {name}: p50 {one.P50:F1} p99 {one.P99:F1} ms"));
+                $"{(isPeer ? "etcd" : "sampan")} {name}: p50 {one.P50:F1} p99 {one.P99:F1} ms"),
+                cancellation);
         }
     }
 

@@ -74,7 +74,7 @@ internal sealed class Streams
                 TimeSpan.FromSeconds(parsed.GetValue(seconds)),
                 parsed.GetValue(workload) ?? string.Empty);
             var text = await streams.RunAsync(cancellation);
-            await Console.Out.WriteLineAsync(text);
+            await Console.Out.WriteLineAsync(text, cancellation);
             return 0;
         });
         return command;
@@ -125,11 +125,13 @@ internal sealed class Streams
                     Failed = counts.Failed,
                 };
                 results.Add(one);
-                await Console.Error.WriteLineAsync(string.Create(
+                await Console.Error.WriteLineAsync(
+                    string.Create(
                     CultureInfo.InvariantCulture,
                     $"{(isPeer ? "etcd" : "sampan")} {name}: {one.Rate:F0}/s p50 {one.P50:F2} p99 {one.P99:F1} ms, "
                     + $"CPU {one.CpuMicroseconds:F1} us, and "
-                    + $"{(Environment.CpuUsage.TotalTime - load).TotalMicroseconds / done:F1} us of the load"));
+                    + $"{(Environment.CpuUsage.TotalTime - load).TotalMicroseconds / done:F1} us of the load"),
+                    cancellation);
             }
         }
         finally

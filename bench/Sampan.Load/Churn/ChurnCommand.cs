@@ -32,7 +32,7 @@ internal static class ChurnCommand
                 await Task.WhenAll(runs.Select(run => run.ReadyAsync(cancellation)));
                 await LoadAsync(runs, parsed.GetValue(seconds), parsed.GetValue(busy), cancellation);
                 var rows = await Task.WhenAll(runs.Select(run => run.RowAsync(cancellation)));
-                await Console.Out.WriteLineAsync(string.Join('\n', [ChurnRun.Head, .. rows]));
+                await Console.Out.WriteLineAsync(string.Join('\n', [ChurnRun.Head, .. rows]), cancellation);
             }
             finally
             {

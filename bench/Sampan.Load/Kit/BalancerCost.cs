@@ -33,19 +33,24 @@ internal static class BalancerCost
             pairs.Add(pair);
         }
 
-        await Console.Out.WriteLineAsync("| Caller | Requests/s | CPU time of the caller per request |\n|---|--:|--:|");
+        await Console.Out.WriteLineAsync(
+            "| Caller | Requests/s | CPU time of the caller per request |\n|---|--:|--:|", cancellation);
         foreach (var (index, name) in new[] { (0, "Plain .NET discovery"), (1, "Sampan") })
         {
-            await Console.Out.WriteLineAsync(string.Create(
+            await Console.Out.WriteLineAsync(
+                string.Create(
                 CultureInfo.InvariantCulture,
-                $"| {name} | {Median(pair => pair[index].Rate):#,0} | {Median(pair => pair[index].CpuTime):0.0} µs |"));
+                $"| {name} | {Median(pair => pair[index].Rate):#,0} | {Median(pair => pair[index].CpuTime):0.0} µs |"),
+                cancellation);
         }
 
         var added = Median(pair => 100 * ((pair[1].CpuTime / pair[0].CpuTime) - 1));
         var gained = Median(pair => 100 * ((pair[1].Rate / pair[0].Rate) - 1));
-        await Console.Out.WriteLineAsync(string.Create(
+        await Console.Out.WriteLineAsync(
+            string.Create(
             CultureInfo.InvariantCulture,
-            $"| Difference within a pair | {gained:+0.0;-0.0} % | {added:+0.0;-0.0} % |"));
+            $"| Difference within a pair | {gained:+0.0;-0.0} % | {added:+0.0;-0.0} % |"),
+            cancellation);
         return [new Figure("rate lost by the balancer", -gained, 5, "%")];
 
         double Median(Func<Round[], double> value) =>

@@ -27,7 +27,8 @@ internal static class BalancerFaults
         using var cluster = new ServerCluster(Programs.Sampan, members: 1);
         await cluster.StartAsync(cancellation);
         await Console.Out.WriteLineAsync(
-            "| Sick instances | Sampan, % | Plain .NET, % | Aspire, % |\n|---|--:|--:|--:|");
+            "| Sick instances | Sampan, % | Plain .NET, % | Aspire, % |\n|---|--:|--:|--:|",
+            cancellation);
         var figures = new List<Figure>();
         foreach (var fault in new[] { Dead, Frozen, Slow, Failing, FailingFast })
         {
@@ -35,7 +36,7 @@ internal static class BalancerFaults
             {
                 var shares = await RunAsync($"called-{figures.Count}", fault, sick, cancellation);
                 var cells = shares.Select(share => share.ToString("0.0", CultureInfo.InvariantCulture));
-                await Console.Out.WriteLineAsync($"| {sick}, {fault} | {string.Join(" | ", cells)} |");
+                await Console.Out.WriteLineAsync($"| {sick}, {fault} | {string.Join(" | ", cells)} |", cancellation);
                 figures.Add(new($"successful requests: {sick}, {fault}", shares[0], 99, "%") { IsMinimum = true });
             }
         }

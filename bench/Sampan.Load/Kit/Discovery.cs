@@ -75,9 +75,11 @@ internal sealed class Discovery
         await ChangeAsync(connection, cancellation);
         await end.CancelAsync();
         await Task.WhenAll(callers);
-        await Console.Error.WriteLineAsync(string.Create(
+        await Console.Error.WriteLineAsync(
+            string.Create(
             CultureInfo.InvariantCulture,
-            $"discovery, {_services} services: {_latencies.Count} changes seen, p50 {_latencies.Quantile(0.5):F1} ms"));
+            $"discovery, {_services} services: {_latencies.Count} changes seen, p50 {_latencies.Quantile(0.5):F1} ms"),
+            cancellation);
         return new Figure(
             string.Create(
                 CultureInfo.InvariantCulture,

@@ -37,12 +37,12 @@ internal static class Figures
 
             foreach (var figure in await measureAsync(cancellation))
             {
-                await Console.Error.WriteLineAsync(figure.ToString());
+                await Console.Error.WriteLineAsync(figure.ToString(), cancellation);
                 all.Add(figure);
             }
         }
 
-        await Console.Out.WriteLineAsync($"\n{Head}\n|---|--:|--:|---|\n{string.Join('\n', all)}");
+        await Console.Out.WriteLineAsync($"\n{Head}\n|---|--:|--:|---|\n{string.Join('\n', all)}", cancellation);
         return all.TrueForAll(figure => figure.IsMet) ? 0 : 1;
     }
 }

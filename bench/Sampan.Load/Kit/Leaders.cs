@@ -107,7 +107,7 @@ internal static class Leaders
     {
         protected override async Task ExecuteAsync(CancellationToken stoppingToken)
         {
-            await Console.Out.WriteLineAsync($"{leadership.FencingToken}");
+            await Console.Out.WriteLineAsync($"{leadership.FencingToken}", stoppingToken);
             await Task.Delay(Timeout.InfiniteTimeSpan, _time, stoppingToken);
         }
     }

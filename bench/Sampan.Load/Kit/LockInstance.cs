@@ -38,7 +38,7 @@ internal static class LockInstance
 
     private static async Task<int> RunAsync(string endpoint, string group, CancellationToken cancellation)
     {
-        await Console.Out.WriteLineAsync("started");
+        await Console.Out.WriteLineAsync("started", cancellation);
         await using var services = new ServiceCollection()
             .AddEtcdClient(endpoint, options => options.SessionTtl = _ttl).AddSampanLocks().BuildServiceProvider();
         var locks = services.GetRequiredService<IDistributedLockProvider>();
@@ -73,7 +73,7 @@ internal static class LockInstance
 
                 async Task SendAsync(string verb)
                 {
-                    await Console.Out.WriteLineAsync($"{verb} {name} {handle.GetFencingToken()} .");
+                    await Console.Out.WriteLineAsync($"{verb} {name} {handle.GetFencingToken()} .", cancellation);
                     await answers.WaitAsync(cancellation);
                 }
             }
@@ -96,7 +96,8 @@ internal static class LockInstance
             if (elapsed > _tick + _lateMin)
             {
                 await Console.Out.WriteLineAsync(
-                    string.Create(CultureInfo.InvariantCulture, $"late {(long)elapsed.TotalMilliseconds} ."));
+                    string.Create(CultureInfo.InvariantCulture, $"late {(long)elapsed.TotalMilliseconds} ."),
+                    cancellation);
             }
         }
     }

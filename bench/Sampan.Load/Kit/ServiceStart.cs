@@ -94,7 +94,7 @@ internal static class ServiceStart
             while (await Console.In.ReadLineAsync(cancellation) is not null)
             {
                 GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive, blocking: true, compacting: true);
-                await Console.Out.WriteLineAsync(Collect);
+                await Console.Out.WriteLineAsync(Collect, cancellation);
             }
         }
 

@@ -33,7 +33,7 @@ internal static class PageCommand
             }
             catch (InvalidDataException problem)
             {
-                await Console.Error.WriteLineAsync(problem.Message);
+                await Console.Error.WriteLineAsync(problem.Message, cancellation);
                 return 1;
             }
         });
@@ -56,7 +56,7 @@ internal static class PageCommand
         page.Replace(Method, conditions);
         foreach (var command in chosen)
         {
-            await Console.Error.WriteLineAsync(command);
+            await Console.Error.WriteLineAsync(command, cancellation);
             page.Replace(command, await MeasureAsync(command, cancellation));
         }
 
@@ -74,7 +74,7 @@ internal static class PageCommand
             Path.Combine(AppContext.BaseDirectory, "Sampan.Load"),
             [.. command.Split(' ')[1..], "--program", Programs.Sampan, "--port", $"{Programs.FirstPort}"]);
         var (code, output, error) = await ChildProcess.RunAsync(start, cancellation: cancellation);
-        await Console.Error.WriteLineAsync(error + output);
+        await Console.Error.WriteLineAsync(error + output, cancellation);
 
         // The exit code is 1 for a missed goal. Goals with the limit 0 count failed requests and wrong results.
         var lines = output.Split('\n');

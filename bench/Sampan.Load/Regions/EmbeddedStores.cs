@@ -111,8 +111,10 @@ internal static class EmbeddedStores
                 int.Parse(callers, CultureInfo.InvariantCulture),
                 keys.PutAsync,
                 Task.Delay(duration, time, cancellation));
-            await Console.Out.WriteLineAsync(FormattableString.Invariant(
-                $"{callers}: {one.Rate} {one.P50} {one.P99} {one.P999} {one.LoadCpu} {one.Failed}"));
+            await Console.Out.WriteLineAsync(
+                FormattableString.Invariant(
+                $"{callers}: {one.Rate} {one.P50} {one.P99} {one.P999} {one.LoadCpu} {one.Failed}"),
+                cancellation);
         }
 
         await Task.WhenAll(stores.Select(store => store.DisposeAsync().AsTask()));

@@ -49,7 +49,7 @@ internal static class RegionsCommand
                 _parts.Select(part => (part.Name, Bind(part.MeasureAsync, run))),
                 parsed.GetValue(only) ?? [],
                 cancellation);
-            await Console.Out.WriteLineAsync(run.Describe());
+            await Console.Out.WriteLineAsync(run.Describe(), cancellation);
             return exitCode;
         });
         return command;

@@ -73,7 +73,8 @@ internal sealed class Replication(int runs, int seconds, string[] callers, int p
             }
 
             var table = ResultTable.Of(results.ConvertAll(one => one with { Workload = one.Workload + suffix }));
-            await Console.Out.WriteLineAsync($"{table} {replication._failedRuns} failed runs are not in the table.");
+            await Console.Out.WriteLineAsync(
+                $"{table} {replication._failedRuns} failed runs are not in the table.", CancellationToken.None);
         });
         return command;
     }

@@ -21,7 +21,8 @@ internal static class TypedRestart
             var (crashes, stops) = await RunAsync(parsed.GetValue(runs), parsed.GetValue(size));
             await Console.Out.WriteLineAsync(
                 $"| Start after | Median, s | Longest, s |\n|---|--:|--:|\n{RowOf("An orderly stop", stops)}\n"
-                + RowOf("A crash", crashes));
+                + RowOf("A crash", crashes),
+                CancellationToken.None);
         });
         return command;
     }

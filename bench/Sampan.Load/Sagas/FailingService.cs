@@ -52,8 +52,10 @@ internal static class FailingService
             await SagaCluster.AskAsync(cluster.Services, StepServices.Work, cancellation);
         }
 
-        await Console.Error.WriteLineAsync(string.Create(
-            CultureInfo.InvariantCulture, $"{failure}: {working:F0}/s, during failures {failing:F0}/s"));
+        await Console.Error.WriteLineAsync(
+            string.Create(
+            CultureInfo.InvariantCulture, $"{failure}: {working:F0}/s, during failures {failing:F0}/s"),
+            cancellation);
         return failing / working;
 
         async Task<Callers> RunAsync(TimeSpan duration) => Callers.Parse(await SagaCluster.AskAsync(

@@ -115,7 +115,7 @@ internal sealed class SagaProgram
             listener.SetMeasurementEventCallback<int>((_, count, _, _) => open += count);
             listener.Start();
             await _application.StartAsync(cancellation);
-            await Console.Out.WriteLineAsync("ready");
+            await Console.Out.WriteLineAsync("ready", cancellation);
             while (await Console.In.ReadLineAsync(cancellation) is { } line)
             {
                 open = 0;
@@ -130,7 +130,7 @@ internal sealed class SagaProgram
                     ["begin"] => BeginAsync(cancellation).Status.ToString(),
                     _ => open.ToString(CultureInfo.InvariantCulture),
                 };
-                await Console.Out.WriteLineAsync(answer);
+                await Console.Out.WriteLineAsync(answer, cancellation);
             }
         }
     }

@@ -30,7 +30,7 @@ internal static class SagaRates
                 peer.Add(new Result(calls, (dtm.ProcessorTime - before) / calls.Count, TimeSpan.Zero, 0));
             }
 
-            await Console.Error.WriteLineAsync($"{own[^1]} {peer.LastOrDefault()}");
+            await Console.Error.WriteLineAsync($"{own[^1]} {peer.LastOrDefault()}", cancellation);
         }
 
         var servers = Median(own, result => result.Servers.TotalMilliseconds);

@@ -69,11 +69,12 @@ internal static class StepServices
                     : Task.CompletedTask;
             });
             await application.StartAsync(cancellation);
-            await Console.Out.WriteLineAsync("ready");
+            await Console.Out.WriteLineAsync("ready", cancellation);
             while (await Console.In.ReadLineAsync(cancellation) is { } line)
             {
                 state = line is CountMessages ? state : line;
-                await Console.Out.WriteLineAsync(string.Create(CultureInfo.InvariantCulture, $"{messages}"));
+                await Console.Out.WriteLineAsync(
+                    string.Create(CultureInfo.InvariantCulture, $"{messages}"), cancellation);
             }
         }
     }

@@ -44,9 +44,10 @@ internal static class WaitingSagas
             await SagaCluster.AskAsync(cluster.Services, StepServices.CountMessages, cancellation) ?? string.Empty,
             CultureInfo.InvariantCulture);
         await Console.Error.WriteLineAsync(
-            $"processor time in the first minute: {cluster.Program.ProcessorTime - first}");
+            $"processor time in the first minute: {cluster.Program.ProcessorTime - first}",
+            cancellation);
         await storing;
-        await Console.Error.WriteLineAsync($"stored after {_time.GetElapsedTime(begun)}");
+        await Console.Error.WriteLineAsync($"stored after {_time.GetElapsedTime(begun)}", cancellation);
         await Task.Delay(_rest, _time, cancellation);
         var before = cluster.Program.ProcessorTime;
         await Task.Delay(_minute, _time, cancellation);

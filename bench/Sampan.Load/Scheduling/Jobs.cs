@@ -47,7 +47,7 @@ internal sealed class Jobs
         {
             var jobs = new Jobs(TimeSpan.FromSeconds(parsed.GetValue(seconds)));
             await jobs.RunAsync(parsed.GetValue(runs), parsed.GetValue(only), cancellation);
-            await Console.Out.WriteLineAsync(jobs.Describe());
+            await Console.Out.WriteLineAsync(jobs.Describe(), cancellation);
             return 0;
         });
         command.Add(NodeCommand.Create());
@@ -116,7 +116,7 @@ internal sealed class Jobs
                 (serverSeconds() - server) * 1e6 / count,
                 (CpuOf(nodes) - own) * 1e6 / count);
             _results.Add(result);
-            await Console.Error.WriteLineAsync(result.ToString());
+            await Console.Error.WriteLineAsync(result.ToString(), cancellation);
         }
         finally
         {

@@ -30,7 +30,7 @@ internal static class NodeCommand
         var started = host.Services.GetRequiredService<StartedJobs>();
         while (await Console.In.ReadLineAsync(cancellation) is not null)
         {
-            await Console.Out.WriteLineAsync(started.Count.ToString(CultureInfo.InvariantCulture));
+            await Console.Out.WriteLineAsync(started.Count.ToString(CultureInfo.InvariantCulture), cancellation);
         }
 
         return 0;

@@ -13,6 +13,7 @@ internal sealed class ReportedJob : IJob
             ? original
             : context.Trigger.Key;
         var due = context.ScheduledFireTimeUtc?.ToUnixTimeMilliseconds();
-        await Console.Out.WriteLineAsync(string.Create(CultureInfo.InvariantCulture, $"{trigger.Name} {due} ."));
+        await Console.Out.WriteLineAsync(
+            string.Create(CultureInfo.InvariantCulture, $"{trigger.Name} {due} ."), cancellationToken);
     }
 }

@@ -105,7 +105,7 @@ internal static class BenchCommand
             }
 
             var report = await load.RunAsync(isQuiet ? null : console.Error, cancellation);
-            await console.Output.WriteLineAsync(isQuiet ? report.ToLine() : report.ToText());
+            await console.Output.WriteLineAsync(isQuiet ? report.ToLine() : report.ToText(), CancellationToken.None);
             if (cancellation.IsCancellationRequested)
             {
                 return InterruptedCode;

@@ -114,7 +114,7 @@ internal sealed class Load : IDisposable
                 if (progress is not null && filler == 0 && first >= told)
                 {
                     told += FillTellEvery;
-                    await progress.WriteLineAsync($"filling: {first} of {_options.Keys} keys");
+                    await progress.WriteLineAsync($"filling: {first} of {_options.Keys} keys", CancellationToken.None);
                 }
             }
         }
@@ -173,9 +173,11 @@ internal sealed class Load : IDisposable
             var done = _clients.Sum(client => client.Latencies.Count);
             var failed = _clients.Sum(client => client.Failed);
             var seconds = _time.GetElapsedTime(start).TotalSeconds;
-            await progress.WriteLineAsync(string.Create(
+            await progress.WriteLineAsync(
+                string.Create(
                 CultureInfo.InvariantCulture,
-                $"{seconds,6:F1} s  {done} done, {done - before} since the last line, {failed} failed"));
+                $"{seconds,6:F1} s  {done} done, {done - before} since the last line, {failed} failed"),
+                CancellationToken.None);
             before = done;
         }
     }

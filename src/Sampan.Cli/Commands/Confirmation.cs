@@ -14,7 +14,7 @@ internal static class Confirmation
             return true;
         }
 
-        await error.WriteAsync($"{question} [y/N] ");
+        await error.WriteAsync($"{question} [y/N] ", CancellationToken.None);
         var answer = ReadLineAsync();
         await ((Task)answer).WaitAsync(stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         return !stop.IsCancellationRequested && await answer is "y" or "Y" or "yes";

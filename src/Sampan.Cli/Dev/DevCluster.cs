@@ -226,7 +226,11 @@ internal sealed class DevCluster
         var processes = _stores.Select(store => store.Process).OfType<StoreProcess>().ToList();
         processes.ForEach(process => process.End());
         var ended = Task.WhenAll(processes.Select(process => process.Ended));
-        if (await Task.WhenAny(ended, Task.Delay(_responseTimeout, _time)) != ended)
+        try
+        {
+            await ended.WaitAsync(_responseTimeout, _time);
+        }
+        catch (TimeoutException)
         {
             // A process or its disk does not respond.
             processes.ForEach(process => process.Kill());

@@ -74,7 +74,7 @@ internal static class DevStoreCommand
             {
                 server.Listen();
                 var listens = new StatusUpdate(StoreState.Listens);
-                await console.Output.WriteLineAsync(listens.ToLine());
+                await console.Output.WriteLineAsync(listens.ToLine(), CancellationToken.None);
                 if (await input.ReadAsync(new byte[1], stop) == 0)
                 {
                     return 0;
@@ -123,7 +123,7 @@ internal static class DevStoreCommand
             var update = UpdateOf(server);
             if (update != told)
             {
-                await output.WriteLineAsync(update.ToLine());
+                await output.WriteLineAsync(update.ToLine(), CancellationToken.None);
                 told = update;
             }
 

@@ -83,7 +83,8 @@ internal static class ExportCommand
         {
             // If the user may not read the keys either, only that is reported.
             await client.KeyValues().ScanAsync(prefix, ReadConsistency.PageByPage, cancellation).AnyAsync(cancellation);
-            await warnings.WriteLineAsync("The rules are not saved: reading them needs the role root.");
+            await warnings.WriteLineAsync(
+                "The rules are not saved: reading them needs the role root.", CancellationToken.None);
             return [];
         }
     }

@@ -94,7 +94,8 @@ internal static class ImportCommand
         {
             await warnings.WriteLineAsync(
                 "Revisions are not raised, so fencing tokens can be lower than in the exported store, and no rules are "
-                + "set: both need the role root.");
+                + "set: both need the role root.",
+                CancellationToken.None);
             return;
         }
 
@@ -122,7 +123,8 @@ internal static class ImportCommand
         {
             await warnings.WriteLineAsync(
                 "The file has other rules than the store. They are not set, because the store has keys; --rules sets "
-                + "them.");
+                + "them.",
+                CancellationToken.None);
             return;
         }
 
@@ -144,7 +146,8 @@ internal static class ImportCommand
             };
             var outcome = await TrySetAsync(plain) is null ? "set without its zones" : "not set";
             await warnings.WriteLineAsync(
-                $"The rule of {RuleCommand.TextOf(rule.Prefix)} is {outcome}: {PlainText.Line(problem)}.");
+                $"The rule of {RuleCommand.TextOf(rule.Prefix)} is {outcome}: {PlainText.Line(problem)}.",
+                CancellationToken.None);
         }
 
         async Task<string?> TrySetAsync(PlacementRule rule)

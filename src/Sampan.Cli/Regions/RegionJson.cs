@@ -25,7 +25,7 @@ internal static class RegionJson
                 ? []
                 : await placement.ReadAsync(new ListWarnings(), cancellation)),
         };
-        await output.WriteLineAsync(all.ToString());
+        await output.WriteLineAsync(all.ToString(), CancellationToken.None);
 
         JsonObject Describe(KnownRegion region) => new()
         {

@@ -78,13 +78,13 @@ internal static class SagaDetails
             yield return ("waited", $"{Amounts.Age(waited)} of {Amounts.Age(timeout)}");
         }
 
-        foreach (var (step, signal) in saga.Open?.Signals ?? saga.Ended?.Signals ?? [])
+        foreach (var (step, signal) in saga.Open?.Signals ?? saga.Ended?.Signals ?? [with(StringComparer.Ordinal)])
         {
             yield return ("signal", $"{step} by {signal.By ?? "the application"}, {Printing.Time(signal.At.UtcTicks)}"
                 + (signal.Refusal is { } reason ? $", refused: {reason}" : string.Empty));
         }
 
-        foreach (var (step, result) in saga.Open?.Results ?? saga.Ended?.Results ?? [])
+        foreach (var (step, result) in saga.Open?.Results ?? saga.Ended?.Results ?? [with(StringComparer.Ordinal)])
         {
             yield return ("result", $"{step}: {result.GetRawText()}");
         }
@@ -112,7 +112,7 @@ internal static class SagaDetails
 
         writer.WriteEndArray();
         writer.WriteStartObject("results");
-        foreach (var (step, result) in saga.Open?.Results ?? saga.Ended?.Results ?? [])
+        foreach (var (step, result) in saga.Open?.Results ?? saga.Ended?.Results ?? [with(StringComparer.Ordinal)])
         {
             writer.WritePropertyName(step);
             result.WriteTo(writer);

@@ -168,7 +168,8 @@ internal static class SnapshotRestoreCommand
             if (from.IsOnce && (settings["initial-cluster-state"] is "existing"
                 || (failure is not null && FirstState.OriginIn(new OsFileSystem(), restore.Member.DataPath) is { })))
             {
-                await console.Output.WriteLineAsync("Nothing was restored, because this is not the first start.");
+                await console.Output.WriteLineAsync(
+                    "Nothing was restored, because this is not the first start.", CancellationToken.None);
                 return 0;
             }
 
@@ -183,16 +184,18 @@ internal static class SnapshotRestoreCommand
             }
 
             var others = restore.Member.Members.Where(member => member != restore.Member.Self).ToArray();
-            await console.Output.WriteLineAsync(done);
+            await console.Output.WriteLineAsync(done, CancellationToken.None);
             foreach (var note in restore.Notes)
             {
                 await Running.WriteLineAsync(console.Output, note);
             }
 
-            await console.Output.WriteLineAsync(others.Length == 0
+            await console.Output.WriteLineAsync(
+                others.Length == 0
                 ? "Start it with the same settings."
                 : $"Restore {string.Join(" and ", others.Select(member => member.Name))} from the same file, then "
-                    + "start all with the same settings.");
+                    + "start all with the same settings.",
+                CancellationToken.None);
             return 0;
         }
         catch (SettingException exception)

@@ -50,7 +50,8 @@ internal static class SnapshotSaveCommand
         if (path is "-")
         {
             await console.Error.WriteLineAsync(
-                "The snapshot goes to a file named -. To write to a pipe, use `sampan backup save -`.");
+                "The snapshot goes to a file named -. To write to a pipe, use `sampan backup save -`.",
+                CancellationToken.None);
         }
 
         var failures = new List<string>();
@@ -65,7 +66,8 @@ internal static class SnapshotSaveCommand
                 var options = new CallOptions(headers, cancellationToken: cancellation);
                 var revision = await SnapshotDownload.RunAsync(channel, options, new OsFileSystem(), path);
                 await console.Output.WriteLineAsync(
-                    revision > 0 ? $"Saved {path}, revision {revision}." : $"Saved {path}.");
+                    revision > 0 ? $"Saved {path}, revision {revision}." : $"Saved {path}.",
+                    CancellationToken.None);
                 await connection.RunClientAsync(parsed, client => WarnAsync(client, console), only: endpoint);
                 return 0;
             }

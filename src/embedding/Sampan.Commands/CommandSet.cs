@@ -223,7 +223,7 @@ public sealed class CommandSet<TState>
     {
         var deep = new JsonSerializerOptions(Json) { MaxDepth = JsonContract.DepthMax };
         deep.MakeReadOnly();
-        return (JsonTypeInfo<TState>)deep.GetTypeInfo(typeof(TState));
+        return deep.GetTypeInfo<TState>();
     }
 
     private void Add(string name, Type type, bool isCommand)

@@ -37,7 +37,8 @@ internal sealed class MapReconciliation(ShardsRun run)
         {
             foreach (var shards in differing.Chunk(BatchShards))
             {
-                await RepairAsync(servers, shards, [.. shards.SelectMany(one => found.DatabasesOf(plan.Map, one))])
+                var databases = shards.SelectMany(one => found.DatabasesOf(plan.Map, one));
+                await RepairAsync(servers, shards, databases.ToHashSet(StringComparer.Ordinal))
                     .ConfigureAwait(false);
             }
 

@@ -13,7 +13,7 @@ public sealed class SagaResults : IEquatable<SagaResults>
         (Values, _json) = (values, json);
 
     /// <summary>No results.</summary>
-    internal static SagaResults None { get; } = new([], json: null);
+    internal static SagaResults None { get; } = new([with(StringComparer.Ordinal)], json: null);
 
     /// <summary>The JSON of the results, by the names of their steps.</summary>
     internal IReadOnlyDictionary<string, JsonElement> Values { get; }

@@ -69,11 +69,11 @@ internal static class SmallMember
             {
                 await server.StartAsync(end);
                 var reason = await Task.WhenAny(server.Failure, restart.Task).WaitAsync(end);
-                await Console.Error.WriteLineAsync(await reason);
+                await Console.Error.WriteLineAsync(await reason, CancellationToken.None);
             }
             catch (ServerFailedException exception)
             {
-                await Console.Error.WriteLineAsync(exception.Message);
+                await Console.Error.WriteLineAsync(exception.Message, CancellationToken.None);
             }
             catch (OperationCanceledException)
             {
@@ -82,7 +82,7 @@ internal static class SmallMember
             catch (Exception exception)
             {
                 // The disk failed during a start. This stops the store, and the complete exception is printed.
-                await Console.Error.WriteLineAsync($"{Untold}: {exception}");
+                await Console.Error.WriteLineAsync($"{Untold}: {exception}", CancellationToken.None);
             }
         }
     }

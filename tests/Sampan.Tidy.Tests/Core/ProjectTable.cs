@@ -7,7 +7,6 @@ namespace Sampan.Tidy.Tests.Core;
 internal static class ProjectTable
 {
     private const string Protobuf = "Google.Protobuf";
-    private const string Logging = "Microsoft.Extensions.Logging.Abstractions";
     private const string Workloads = "Simulation.Workloads";
 
     // Programs that embed a store name one namespace.
@@ -96,7 +95,6 @@ internal static class ProjectTable
             FirstEventId: 10000)
         {
             Namespace = Embedded,
-            Packages = [Logging],
             MayLock = true,
         },
         new(
@@ -140,11 +138,7 @@ internal static class ProjectTable
             FirstEventId: 11000)
         {
             Namespace = Embedded,
-            Packages =
-            [
-                Logging, "Microsoft.Extensions.Hosting.Abstractions",
-                "Microsoft.Extensions.Diagnostics.HealthChecks",
-            ],
+            Packages = ["Microsoft.Extensions.Diagnostics.HealthChecks"],
             MayLock = true,
             MayInject = true,
         },
@@ -178,25 +172,20 @@ internal static class ProjectTable
         {
             Namespace = Embedded,
             Packages =
-                [Protobuf, .. _grpcClient, "Grpc.Net.ClientFactory", "Microsoft.Extensions.Caching.Abstractions"],
+                [Protobuf, .. _grpcClient, "Grpc.Net.ClientFactory"],
             MayLock = true,
             MayInject = true,
         },
         new("EtcdClient", ProjectKind.Async, ["Base", "Io", "Protocol"], FirstEventId: 12000)
         {
             Namespace = Embedded,
-            Packages =
-            [
-                Protobuf, "Grpc.Net.Client", "Microsoft.Extensions.Configuration.Abstractions",
-                "Microsoft.Extensions.Hosting.Abstractions", Logging,
-            ],
+            Packages = [Protobuf, "Grpc.Net.Client"],
             MayLock = true,
             MayInject = true,
         },
         new("Alarms", ProjectKind.Async, ["Base", "EtcdClient", "Locks"], FirstEventId: 19000)
         {
             Namespace = Embedded,
-            Packages = [Logging, "Microsoft.Extensions.Hosting.Abstractions"],
             MayLock = true,
             MayInject = true,
         },
@@ -205,7 +194,7 @@ internal static class ProjectTable
             Namespace = Embedded,
             Packages =
             [
-                Logging, "Microsoft.Extensions.Configuration", "Microsoft.Extensions.Configuration.Binder",
+                "Microsoft.Extensions.Configuration", "Microsoft.Extensions.Configuration.Binder",
                 "Microsoft.Extensions.Diagnostics.HealthChecks",
             ],
             MayLock = true,
@@ -214,7 +203,7 @@ internal static class ProjectTable
         new("Npgsql", ProjectKind.Async, ["Base", "Configuration", "EtcdClient", "Io"], FirstEventId: 21000)
         {
             Namespace = Embedded,
-            Packages = [Logging, "Microsoft.Extensions.Hosting.Abstractions", "Npgsql", "System.IO.Hashing"],
+            Packages = ["Npgsql", "System.IO.Hashing"],
             MayLock = true,
             MayInject = true,
         },
@@ -230,12 +219,12 @@ internal static class ProjectTable
             ["Base", "Configuration", "EtcdClient", "Io", "Npgsql"],
             FirstEventId: 9000)
         {
-            Packages = [Logging, "Npgsql"],
+            Packages = ["Npgsql"],
         },
         new("Locks", ProjectKind.Async, ["EtcdClient"], FirstEventId: 14000)
         {
             Namespace = Embedded,
-            Packages = [Logging, "DistributedLock.Core", "Microsoft.Extensions.Hosting.Abstractions"],
+            Packages = ["DistributedLock.Core"],
             MayLock = true,
             MayInject = true,
         },
@@ -254,7 +243,7 @@ internal static class ProjectTable
         new("Quartz", ProjectKind.Async, ["Alarms", "Base", "EtcdClient"], FirstEventId: 16000)
         {
             Namespace = Embedded,
-            Packages = [Logging, "Microsoft.Extensions.Diagnostics.HealthChecks", "Quartz"],
+            Packages = ["Microsoft.Extensions.Diagnostics.HealthChecks", "Quartz"],
             MayLock = true,
             MayInject = true,
         },
@@ -365,7 +354,7 @@ internal static class ProjectTable
             ProjectKind.Async,
             ["Base", "Commands", "Embedding", "Io", "Model", "MultiRaft.Abstractions", "Simulation"])
         {
-            Namespace = Embedded, Packages = [Logging], MayLock = true,
+            Namespace = Embedded, MayLock = true,
         },
         new(
             "Cli",

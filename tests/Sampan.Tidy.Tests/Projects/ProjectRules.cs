@@ -26,7 +26,7 @@ internal static class ProjectRules
         "Microsoft.Data.Sqlite",
         "Npgsql.EntityFrameworkCore.PostgreSQL", "Microsoft.AspNetCore.Mvc.Testing", "Aspire.Hosting.Testing",
         "Microsoft.Extensions.Caching.Hybrid",
-        "RabbitMQ.Client", "Streamiz.Kafka.Net", "MySqlConnector", "Microting.EntityFrameworkCore.MySql",
+        "RabbitMQ.Client", "Streamiz.Kafka.Net", "MySqlConnector", "MySql.EntityFrameworkCore",
         "Microsoft.Orleans.Server", "Yarp.ReverseProxy", "Confluent.Kafka", "WolverineFx.Kafka",
         "WolverineFx.EntityFrameworkCore", "WolverineFx.Postgresql", "WolverineFx.RuntimeCompilation",
     ];

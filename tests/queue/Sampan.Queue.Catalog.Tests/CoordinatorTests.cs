@@ -293,7 +293,7 @@ public sealed class CoordinatorTests
         var consumer = NewConsumer(instance: "<é>") with { ClientId = new string('x', 500) + "\"+\U0001F600" };
         var member = Assert.Single(_catalog.AnswerTo(_catalog.Join(consumer)).Members);
 
-        var json = JsonSerializer.SerializeToUtf8Bytes(member, StateJson.Options.GetTypeInfo(typeof(Consumer)));
+        var json = JsonSerializer.SerializeToUtf8Bytes(member, StateJson.Options.GetTypeInfo<Consumer>());
 
         Assert.InRange(json.Length, 0, member.CountBytes());
     }

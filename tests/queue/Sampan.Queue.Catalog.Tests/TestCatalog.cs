@@ -25,7 +25,7 @@ internal sealed class TestCatalog
     }
 
     public static JsonTypeInfo<CatalogState> StateJson { get; } =
-        (JsonTypeInfo<CatalogState>)CatalogCommands.CreateSet().Json.GetTypeInfo(typeof(CatalogState));
+        CatalogCommands.CreateSet().Json.GetTypeInfo<CatalogState>();
 
     public CatalogState State { get; private set; } = new();
 

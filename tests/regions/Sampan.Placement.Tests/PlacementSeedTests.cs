@@ -37,7 +37,7 @@ public sealed class PlacementSeedTests(ITestOutputHelper output)
         {
             output.WriteLine($"seed {seed}");
             var led = RunWithQueue(seed);
-            Assert.True(led[1..].Max() - led[1..].Min() <= 2, $"leaders: {string.Join(' ', led)}");
+            Assert.True(led.Skip(1).Max() - led.Skip(1).Min() <= 2, $"leaders: {string.Join(' ', led)}");
         }
     }
 

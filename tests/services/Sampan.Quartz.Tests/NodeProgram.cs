@@ -30,7 +30,8 @@ internal static class NodeProgram
         public async ValueTask Execute(IJobExecutionContext context, CancellationToken cancellationToken = default)
         {
             var token = context.GetFencingToken().ToString(CultureInfo.InvariantCulture);
-            await Console.Out.WriteLineAsync($"{(context.Recovering ? "recovers" : "runs")} {token}");
+            await Console.Out.WriteLineAsync(
+                $"{(context.Recovering ? "recovers" : "runs")} {token}", CancellationToken.None);
             await Probe.UntilInterruptedAsync(cancellationToken);
         }
     }

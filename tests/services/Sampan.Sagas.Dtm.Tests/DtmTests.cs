@@ -239,7 +239,7 @@ public sealed class DtmTests(SharedClusters clusters) : IAsyncLifetime, IDisposa
         var response = await _http.PostAsync(
             $"{_server?.Address}/api/dtmsvr/{operation}", new StringContent(body, Encoding.UTF8, "application/json"));
         var text = await response.Content.ReadAsStringAsync();
-        var answer = JsonDocument.Parse(text).RootElement;
+        var answer = JsonElement.Parse(text);
         Assert.True(status == response.StatusCode, $"{response.StatusCode}: {text}");
         Assert.Equal(result, answer.GetProperty("dtm_result").GetString());
         return answer;

@@ -42,7 +42,7 @@ public sealed class JwtTests
 
                 var answer = await CurlAsync(
                     server, "/v3/auth/authenticate", """{"name":"root","password":"secret"}""");
-                tokens.Add(JsonDocument.Parse(answer).RootElement.GetProperty("token").GetString() ?? string.Empty);
+                tokens.Add(JsonElement.Parse(answer).GetProperty("token").GetString() ?? string.Empty);
             }
 
             foreach (var server in (string[])[.. servers, cluster.Endpoints[2]])

@@ -14,7 +14,7 @@ public sealed class EarlierStoreTests : IDisposable
 {
     private const string Project = "tests/compatibility/jobs-88a0e150";
 
-    private static readonly string _source = Path.Combine(RepositoryRoot.Path, Project);
+    private static readonly string _current = Path.Combine(RepositoryRoot.Path, Project, "bin/Release/net11.0");
 
     private readonly string _folder = Directory.CreateTempSubdirectory("sampan-earlier-").FullName;
     private readonly List<ChildProcess> _started = [];
@@ -30,11 +30,11 @@ public sealed class EarlierStoreTests : IDisposable
             await TarFile.ExtractToDirectoryAsync(data, _folder, overwriteFiles: false);
         }
 
-        var store = Start(_source, 1);
+        var store = Start(_current, 1);
         Assert.Equal(expected[0], await AskAsync(store, "show"));
         await StopAsync(store);
 
-        Assert.Equal(expected[1], await AskAsync(Start(_source, 1), "add 14"));
+        Assert.Equal(expected[1], await AskAsync(Start(_current, 1), "add 14"));
     }
 
     [Theory]
@@ -49,17 +49,17 @@ public sealed class EarlierStoreTests : IDisposable
         ChildProcess[] stores = [.. Enumerable.Range(1, 3).Select(id => Start(old, id, addresses))];
         (int, string)[] restarts =
         [
-            (1, old), (1, _source), (2, _source), (2, old), (2, _source), (3, old), (3, _source),
+            (1, old), (1, _current), (2, _current), (2, old), (2, _current), (3, old), (3, _current),
             (1, old), (3, old), (2, old),
         ];
-        foreach (var (id, project) in restarts)
+        foreach (var (id, built) in restarts)
         {
             await AskAsync(stores[id - 1], "snapshot");
 
             // The store stops and starts while another one writes.
             var writing = AskAsync(stores[id % 3], "add 1000");
             await StopAsync(stores[id - 1]);
-            stores[id - 1] = Start(project, id, addresses);
+            stores[id - 1] = Start(built, id, addresses);
             await writing;
             foreach (var leader in stores)
             {
@@ -78,12 +78,12 @@ public sealed class EarlierStoreTests : IDisposable
         Assert.All(_started, store => Assert.DoesNotContain("group 1: ", store.Output, StringComparison.Ordinal));
 
         // Each version replays the log that the other one has left in a crash.
-        foreach (var project in (string[])[_source, old])
+        foreach (var built in (string[])[_current, old])
         {
             var state = await AskAsync(stores[0], "add 1000");
             Array.ForEach(stores, store => store.Signal("KILL"));
             await Task.WhenAll(stores.Select(store => store.EndAsync()));
-            stores = [.. Enumerable.Range(1, 3).Select(id => Start(project, id, addresses))];
+            stores = [.. Enumerable.Range(1, 3).Select(id => Start(built, id, addresses))];
             Assert.All(
                 await Task.WhenAll(stores.Select(store => AskAsync(store, "once 1"))),
                 replayed => Assert.Equal(state, replayed));
@@ -108,9 +108,9 @@ public sealed class EarlierStoreTests : IDisposable
         Assert.True(await store.EndAsync() == 0, store.Output);
     }
 
-    private ChildProcess Start(string project, int id, params string[] addresses)
+    private ChildProcess Start(string built, int id, params string[] addresses)
     {
-        var start = new ProcessStartInfo($"{project}/bin/Release/net11.0/Jobs", [_folder, $"{id}", .. addresses]);
+        var start = new ProcessStartInfo($"{built}/Jobs", [_folder, $"{id}", .. addresses]);
         start.Environment["JOBS_DEFAULTS"] = _defaults;
         _started.Add(new ChildProcess(start));
         return _started[^1];

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Xml.Linq;
 using Sampan.TestSupport;
 using Sampan.TestSupport.Processes;
 
@@ -109,15 +110,22 @@ public sealed class SamplePackages : IAsyncLifetime
         return folder;
     }
 
-    /// <summary>Builds a project of this checkout with the libraries of a commit. Returns its new folder.</summary>
+    /// <summary>
+    /// Builds a project of this checkout with the libraries of a commit, and with the version of .NET that the commit
+    /// was released for. Returns the folder of the program, which contains that runtime.
+    /// </summary>
     public static async Task<string> BuildEarlierAsync(string commit, string project, string folder)
     {
         const string Unpack = "git -C \"$0\" archive \"$1\" | tar -x -C \"$2\"";
         await ChildProcess.OutputOfAsync("sh", "-c", Unpack, RepositoryRoot.Path, commit, folder);
         var copy = CopyOf($"../{project}", $"{folder}/{project}");
+        File.Delete($"{folder}/global.json");
+        var framework = XDocument.Load($"{folder}/Directory.Build.props").Descendants("TargetFramework").Single().Value;
         await ChildProcess.OutputOfAsync(
-            "dotnet", "build", copy, "-c", "Release", "-v", "q", "-m:1", "-p:RunAnalyzers=false");
-        return copy;
+            "dotnet", "publish", copy, "-c", "Release", "-v", "q", "-m:1", "-o", $"{copy}/program",
+            "--use-current-runtime", "--self-contained", $"-p:TargetFramework={framework}",
+            "-p:RunAnalyzers=false", "-p:TreatWarningsAsErrors=false");
+        return $"{copy}/program";
     }
 
     /// <summary>Creates a program from a template, in a folder of its name, which it returns.</summary>

@@ -1,6 +1,5 @@
 using System.Text;
 using System.Text.Json;
-using System.Text.Json.Serialization.Metadata;
 using Sampan.MultiRaft.Abstractions;
 
 namespace Sampan.Json;
@@ -17,7 +16,7 @@ internal static class ResultReader
         {
             // It is null only if the command returned null.
             ResultKind.Value => JsonSerializer.Deserialize(
-                content, (JsonTypeInfo<TResult>)json.GetTypeInfo(typeof(TResult)))!,
+                content, json.GetTypeInfo<TResult>())!,
             ResultKind.Refused => throw new CommandException(Encoding.UTF8.GetString(content)),
             ResultKind.Unreadable => throw new InvalidOperationException(
                 $"The request succeeded, but {Encoding.UTF8.GetString(content)}."),

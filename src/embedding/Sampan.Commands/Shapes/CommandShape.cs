@@ -115,7 +115,7 @@ internal sealed class CommandShape
     // A new ID or the time would give each process another shape.
     private static Dictionary<string, string>? FindConstants(JsonTypeInfo info)
     {
-        var again = InitialValues.Find(info) ?? [];
+        var again = InitialValues.Find(info) ?? [with(StringComparer.Ordinal)];
         return InitialValues.Find(info)?.Intersect(again).Where(one => one.Value.Length <= InitialLengthMax)
             .ToDictionary(StringComparer.Ordinal);
     }

@@ -51,7 +51,7 @@ internal static class PlainValues
 
     private static bool FitsEnum(JsonElement value, TypeShape own, Dictionary<string, long> other, bool readsNames)
     {
-        var members = own.Members ?? [];
+        var members = own.Members ?? [with(StringComparer.Ordinal)];
         if (value.ValueKind == JsonValueKind.String)
         {
             var names = $"{value}".Split(',', StringSplitOptions.TrimEntries);

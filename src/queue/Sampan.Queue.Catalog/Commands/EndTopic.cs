@@ -27,7 +27,7 @@ internal sealed record EndTopic(string Name, long Id, long[] Offsets, Dictionary
 
         var epoch = topic.Regions.Index().Max(
             region => LeaderEpochs.OfLeader(topic, region.Index, Terms.GetValueOrDefault(region.Item) ?? new(0)));
-        state.TopicEnds ??= [];
+        state.TopicEnds ??= [with(StringComparer.Ordinal)];
         state.TopicEnds[Name] = topic.EndAt(Offsets, epoch);
         return true;
     }

@@ -17,7 +17,8 @@ internal sealed record TopicReader(string Group, bool IsHandler, IReadOnlyDictio
             var isHandler = handled.Contains(name);
             var read = isHandler
                 ? handled[name]
-                : group.Offsets.Keys.Union(group.Membership.FindTopics() ?? [], StringComparer.Ordinal);
+                : group.Offsets.Keys.Union(
+                    group.Membership.FindTopics() ?? [with(StringComparer.Ordinal)], StringComparer.Ordinal);
             foreach (var topic in read.Select(state.Topics.GetValueOrDefault).OfType<Topic>())
             {
                 if (topics.Contains(topic.Id))

@@ -22,7 +22,7 @@ internal sealed class ConfigurationChecks(
     private readonly string _prefix = keys.ItemsOf("config.rejected");
     private readonly KeyRange _records = KeyRange.Prefix(Encoding.UTF8.GetBytes($"{keys.Root}/applied/"));
     private long? _checkedAt;
-    private HashSet<string> _seen = [];
+    private HashSet<string> _seen = [with(StringComparer.Ordinal)];
 
     /// <inheritdoc/>
     public async Task<IReadOnlyList<KeyValuePair<string, string>>> FindChangesAsync(
@@ -45,7 +45,7 @@ internal sealed class ConfigurationChecks(
             .. stored.Where(key => key.StartsWith(_prefix, StringComparison.Ordinal) && !rejected.ContainsKey(key))
                 .Select(key => KeyValuePair.Create(key, string.Empty)),
         ];
-        _seen = [.. rejected.Keys];
+        _seen = [with(StringComparer.Ordinal), .. rejected.Keys];
         return changes;
     }
 

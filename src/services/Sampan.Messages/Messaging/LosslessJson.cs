@@ -17,7 +17,7 @@ internal sealed class LosslessJson(JsonSerializerOptions json)
     /// <exception cref="ArgumentException">A value would be lost.</exception>
     public byte[] Write<T>(T value)
     {
-        var declared = _json.GetTypeInfo(typeof(T));
+        var declared = _json.GetTypeInfo<T>();
         var isOpen = declared is { Kind: JsonTypeInfoKind.Object, PolymorphismOptions: null };
         return JsonSerializer.SerializeToUtf8Bytes(
             value, isOpen && value is not null && _json.TryGetTypeInfo(ClassOf(value), out var own) ? own : declared);

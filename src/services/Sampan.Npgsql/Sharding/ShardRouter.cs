@@ -30,8 +30,9 @@ internal sealed class ShardRouter(ShardMap map, ShardPools pools, TimeProvider t
         HashSet<string> changed;
         lock (_gate)
         {
-            changed = [.. _map.Shards.Where(shard => !next.Places.TryGetValue(shard, out var places)
-                || !places.SequenceEqual(_map.Places[shard], StringComparer.Ordinal))];
+            var moved = _map.Shards.Where(shard => !next.Places.TryGetValue(shard, out var places)
+                || !places.SequenceEqual(_map.Places[shard], StringComparer.Ordinal));
+            changed = [with(StringComparer.Ordinal), .. moved];
             foreach (var (shard, _) in _found.Where(
                 found => changed.Contains(found.Key) || !next.Servers.ContainsKey(found.Value)).ToList())
             {

@@ -23,7 +23,7 @@ internal sealed class StoredRule(QuotaCluster cluster, string application)
         try
         {
             var keys = await cluster.Connection.ReadAsync(EtcdRange.Key(_key), cancellation).ConfigureAwait(false);
-            var settings = (RuleRecord.Read(keys.Find(_key))?.Settings ?? [])
+            var settings = (RuleRecord.Read(keys.Find(_key))?.Settings ?? [with(StringComparer.Ordinal)])
                 .DistinctBy(one => one.Key, StringComparer.OrdinalIgnoreCase)
                 .Select(one => KeyValuePair.Create<string, string?>($"rule:{one.Key}", one.Value));
             return QuotaOptions.Read(

@@ -125,7 +125,7 @@ internal sealed class DtmCalls(IHttpClientFactory clients, DtmDecisions decision
             request.Content = new StringContent(payload, Encoding.UTF8, "application/json");
         }
 
-        foreach (var (name, value) in transaction.BranchHeaders ?? [])
+        foreach (var (name, value) in transaction.BranchHeaders ?? [with(StringComparer.Ordinal)])
         {
             // .NET keeps headers such as Content-Type with the content, where they replace the default.
             if (!request.Headers.TryAddWithoutValidation(name, value) && request.Content is { } content

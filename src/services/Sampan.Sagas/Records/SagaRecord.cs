@@ -111,7 +111,10 @@ internal sealed record SagaRecord
 
     /// <summary>Returns this record with the result of the current step, if there is one.</summary>
     public SagaRecord With(JsonElement? result) => result is { } value
-        ? this with { Results = new(Results ?? [], StringComparer.Ordinal) { [Call] = value } }
+        ? this with
+        {
+            Results = new(Results ?? [with(StringComparer.Ordinal)], StringComparer.Ordinal) { [Call] = value },
+        }
         : this;
 
     /// <summary>Returns this record with a further call that is over.</summary>
@@ -119,6 +122,8 @@ internal sealed record SagaRecord
         this with { Calls = [.. (Calls ?? []).TakeLast(PastCall.CountMax - 1), call], Failures = 0 };
 
     /// <summary>Returns this record with the signal of the current step.</summary>
-    public SagaRecord With(SagaSignal signal) =>
-        this with { Signals = new(Signals ?? [], StringComparer.Ordinal) { [Call] = signal } };
+    public SagaRecord With(SagaSignal signal) => this with
+    {
+        Signals = new(Signals ?? [with(StringComparer.Ordinal)], StringComparer.Ordinal) { [Call] = signal },
+    };
 }

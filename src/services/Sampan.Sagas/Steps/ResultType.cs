@@ -43,6 +43,6 @@ internal sealed record ResultType(Func<JsonElement, JsonElement> Read, Func<Json
     {
         options ??= _defaults;
         options.MakeReadOnly();
-        return (JsonTypeInfo<TValue>)options.GetTypeInfo(typeof(TValue));
+        return options.GetTypeInfo<TValue>();
     }
 }

@@ -82,7 +82,7 @@ internal sealed class AlarmChecker(GroupHistory history, SimulatedTimeline timel
     public string? FindMissing(string receiver)
     {
         var active = _items.Where(pair => pair.Value.Count > 0).Select(pair => pair.Key).ToArray();
-        var known = _told.GetValueOrDefault(receiver) ?? [];
+        var known = _told.GetValueOrDefault(receiver) ?? [with(StringComparer.Ordinal)];
         return active.All(known.ContainsKey) && known.All(pair => !pair.Value || active.Contains(pair.Key))
             ? null
             : $"{receiver} knows the alarms [{string.Join(", ", known.Keys)}], but the cluster has "

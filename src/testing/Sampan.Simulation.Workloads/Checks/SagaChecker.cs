@@ -94,7 +94,8 @@ internal sealed class SagaChecker(GroupHistory history, AlarmChecker reports) : 
                 reports.Changed(name, item, change.Version.IsTombstone);
                 if (name.StartsWith($"sagas.{Keys.Name}.", StringComparison.Ordinal))
                 {
-                    Change(_alarms.TryGetValue(item, out var known) ? known : _alarms[item] = [], name, change);
+                    _alarms.TryAdd(item, [with(StringComparer.Ordinal)]);
+                    Change(_alarms[item], name, change);
                     touched.Add(item);
                 }
             }
@@ -249,7 +250,8 @@ internal sealed class SagaChecker(GroupHistory history, AlarmChecker reports) : 
                 var record = _open[id] = SagaJson.ParseOpen(Read(version)) ?? throw Unreadable(id);
                 var saga = Find(record);
                 HasRestoredUndoneSaga |= saga.State == SagaState.Undone && record.ShownState == SagaState.Running;
-                (saga.State, saga.Signals) = (record.State, new(record.Signals ?? [], StringComparer.Ordinal));
+                saga.State = record.State;
+                saga.Signals = new(record.Signals ?? [with(StringComparer.Ordinal)], StringComparer.Ordinal);
             }
             else if (!version.IsTombstone && IdOf(key, Keys.Signals)?.Split('/') is [var owner, var step]
                 && _open.TryGetValue(owner, out var open) && SagaJson.ParseSignal(Read(version), open) is { } signal)
@@ -372,7 +374,7 @@ internal sealed class SagaChecker(GroupHistory history, AlarmChecker reports) : 
         string[] expected = record?.Error is null
             ? []
             : [isPaused ? SagaAlarms.RestoredOf(Keys) : SagaAlarms.Of(Keys, record)];
-        string[] found = [.. _alarms.GetValueOrDefault(id) ?? []];
+        string[] found = [.. _alarms.GetValueOrDefault(id) ?? [with(StringComparer.Ordinal)]];
         if (!expected.SequenceEqual(found, StringComparer.Ordinal))
         {
             history.Fail(

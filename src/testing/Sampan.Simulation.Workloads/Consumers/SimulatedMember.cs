@@ -16,7 +16,7 @@ internal sealed class SimulatedMember(ConsumerWorkload workload, string? instanc
 {
     private readonly MemberRequests _requests = new(workload);
     private string _id = string.Empty;
-    private Dictionary<string, byte[]> _assignments = [];
+    private Dictionary<string, byte[]> _assignments = [with(StringComparer.Ordinal)];
 
     /// <summary>The generation that it has joined; -1 for none.</summary>
     public int Generation { get; private set; } = -1;
@@ -75,7 +75,7 @@ internal sealed class SimulatedMember(ConsumerWorkload workload, string? instanc
         {
             // Each assignment is another one, so that two of the same generation conflict.
             var (members, shift) = (answer.Members, prng.NextBelow(100));
-            (_id, Generation, _assignments) = (answer.MemberId, answer.Generation, []);
+            (_id, Generation, _assignments) = (answer.MemberId, answer.Generation, [with(StringComparer.Ordinal)]);
             for (var i = 0; i < members.Count; i++)
             {
                 _assignments[members[i].Id] = [.. Enumerable.Range(0, GenerationChecker.Partitions)

@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using System.Text.Json;
 using System.Text.Json.Serialization;
-using System.Text.Json.Serialization.Metadata;
 using Microsoft.Extensions.DependencyInjection;
 using Sampan.Plan;
 using Sampan.Records;
@@ -122,7 +121,7 @@ public sealed class ChangedProgramTests
         StringComparison.Ordinal);
 
     private static SagaInput<T> InputOf<T>(bool isRead) =>
-        new("order", (JsonTypeInfo<T>)JsonSerializerOptions.Web.GetTypeInfo(typeof(T)), isRead);
+        new("order", JsonSerializerOptions.Web.GetTypeInfo<T>(), isRead);
 
     private static ServiceProvider ServicesOf(BlockingStep step) => new ServiceCollection().AddSingleton(step)
         .AddSaga<int>("order", saga => saga.Step<BlockingStep>("a").Post("b", "http://127.0.0.1:1/"))

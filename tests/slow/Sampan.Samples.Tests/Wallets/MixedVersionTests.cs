@@ -38,7 +38,7 @@ public sealed class MixedVersionTests(ITestOutputHelper output) : IDisposable
 
     private async Task RunAsync(params string[] oldSettings)
     {
-        var old = $"{await SamplePackages.BuildEarlierAsync("8a53eda0", Project, _folder)}/bin/Release/net11.0/Shop";
+        var old = $"{await SamplePackages.BuildEarlierAsync("8a53eda0", Project, _folder)}/Shop";
         var current = $"{RepositoryRoot.Path}/{Project}/bin/Release/net11.0/Shop";
         await using var cluster = await LocalServer.StartAsync();
         using var database = new PostgresServer(Ports.Take(1)[0], isDurable: false);

@@ -103,7 +103,7 @@ internal sealed class RowCache
     /// <summary>Removes all rows, as if a batch had changed all keys.</summary>
     public void Clear(long number) => (_first, _clearedBy) = (_end, Math.Max(_clearedBy, number));
 
-    private bool IsCurrent(Span<long> bucket, long seenBatch) => Math.Max(bucket[0], _clearedBy) <= seenBatch;
+    private bool IsCurrent(ReadOnlySpan<long> bucket, long seenBatch) => Math.Max(bucket[0], _clearedBy) <= seenBatch;
 
     private Span<long> BucketOf(ReadOnlySpan<byte> key, out ushort tag)
     {
@@ -115,7 +115,7 @@ internal sealed class RowCache
     }
 
     // Returns 0 if the key has no row.
-    private int SlotOf(ReadOnlySpan<byte> key, Span<long> bucket, ushort tag, out Span<byte> value)
+    private int SlotOf(ReadOnlySpan<byte> key, ReadOnlySpan<long> bucket, ushort tag, out Span<byte> value)
     {
         for (var slot = 1; slot < BucketLongs; slot++)
         {

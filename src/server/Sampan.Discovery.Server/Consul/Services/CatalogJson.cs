@@ -90,7 +90,7 @@ internal static class CatalogJson
         new(service.Meta.Select(value => KeyValuePair.Create(value.Key, (JsonNode?)value.Value)));
 
     private static JsonObject TaggedAddresses(ConsulService service) => new(
-        (service.TaggedAddresses ?? []).Select(tagged => KeyValuePair.Create(
+        (service.TaggedAddresses ?? [with(StringComparer.Ordinal)]).Select(tagged => KeyValuePair.Create(
             tagged.Key,
             (JsonNode?)new JsonObject { ["Address"] = tagged.Value.Address, ["Port"] = tagged.Value.Port })));
 

@@ -28,7 +28,7 @@ internal static class SharePlan
 
         // While the configuration changes, the instances know different quotas. The lowest is right for all of them.
         var quota = reports.Values.Min(report => report.PerSecond);
-        var before = table?.Shares ?? [];
+        var before = table?.Shares ?? [with(StringComparer.Ordinal)];
         var members = reports.OrderBy(report => report.Key, StringComparer.Ordinal)
             .Select(report => new Member(report.Key, report.Value, before.GetValueOrDefault(report.Key))).ToList();
         var free = quota - members.Sum(member => (long)member.Held);
