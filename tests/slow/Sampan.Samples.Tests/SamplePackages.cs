@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Runtime.InteropServices;
 using System.Xml.Linq;
 using Sampan.TestSupport;
 using Sampan.TestSupport.Processes;
@@ -175,6 +176,9 @@ public sealed class SamplePackages : IAsyncLifetime
             {
                 // Other nodes of MSBuild would outlive the tests.
                 ["MSBUILDDISABLENODEREUSE"] = "1",
+                // The build of an AppHost gets Aspire's orchestrator with dnx, which is in the folder of .NET.
+                ["PATH"] = Path.GetFullPath($"{RuntimeEnvironment.GetRuntimeDirectory()}../../..")
+                    + Path.PathSeparator + Environment.GetEnvironmentVariable("PATH"),
                 // Rare garbage collections without threads of their own need less CPU time.
                 ["DOTNET_gcServer"] = "0",
                 ["DOTNET_gcConcurrent"] = "0",
