@@ -46,9 +46,9 @@ internal static class CapturedPool
     }
 
     private static Action ActionOf(object work) => work is Task task
-        ? () => ExecuteFromThreadPool(task, Thread.CurrentThread)
+        ? () => ExecuteDirectly(task, Thread.CurrentThread)
         : ((IThreadPoolWorkItem)work).Execute;
 
     [UnsafeAccessor(UnsafeAccessorKind.Method)]
-    private static extern void ExecuteFromThreadPool(Task task, Thread thread);
+    private static extern void ExecuteDirectly(Task task, Thread thread);
 }
