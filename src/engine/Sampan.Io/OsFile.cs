@@ -46,6 +46,7 @@ internal sealed class OsFile : IFile
     /// <inheritdoc/>
     public int Read(long offsetBytes, Span<byte> into)
     {
+        ThrowIfUnseekable("read");
         try
         {
             var read = 0;
@@ -70,16 +71,13 @@ internal sealed class OsFile : IFile
         {
             throw SystemErrors.Wrapped(thrown, "read", _path);
         }
-        catch (NotSupportedException thrown)
-        {
-            throw SystemErrors.Wrapped(thrown, "read", _path);
-        }
     }
 
     /// <inheritdoc/>
     public void Write(long offsetBytes, ReadOnlySpan<byte> from)
     {
         ThrowIfReadOnly("write");
+        ThrowIfUnseekable("write");
         try
         {
             RandomAccess.Write(_handle, from, offsetBytes);
@@ -89,10 +87,6 @@ internal sealed class OsFile : IFile
             throw SystemErrors.Wrapped(thrown, "write", _path);
         }
         catch (UnauthorizedAccessException thrown)
-        {
-            throw SystemErrors.Wrapped(thrown, "write", _path);
-        }
-        catch (NotSupportedException thrown)
         {
             throw SystemErrors.Wrapped(thrown, "write", _path);
         }
@@ -155,6 +149,15 @@ internal sealed class OsFile : IFile
 
     /// <inheritdoc/>
     public void Dispose() => _owner.Dispose();
+
+    // After one failed lseek, the runtime takes the file for a pipe, and would ignore the offset of each call.
+    private void ThrowIfUnseekable(string operation)
+    {
+        if (!_owner.CanSeek)
+        {
+            throw new FileSystemException(FileFailure.Device, operation, _path, "the file does not support seeking");
+        }
+    }
 
     private void ThrowIfReadOnly(string operation)
     {
