@@ -435,26 +435,6 @@ internal sealed partial class PeerTable
     /// </summary>
     public bool TryTakeDisconnection(out Disconnection disconnection) => _disconnections.TryDequeue(out disconnection);
 
-    private string? RefusalOf(Handshake other) => other switch
-    {
-        _ when other.ClusterId != _self.ClusterId => Refusals.Cluster(other),
-        _ when !HasCommonProtocol(other) => Refusals.Protocol(_self, other),
-        { Store.Value: 0 } or { Incarnation.IsBound: false } => Refusals.NotAMember(_self),
-        _ when other.Store == _self.Store => Refusals.OwnId(_self, other),
-        _ => FencingRefusalOf(other),
-    };
-
-    private string? RefusalOf(PeerDecision decision, StoreId store, Incarnation came) => decision switch
-    {
-        PeerDecision.Lost when KnownOf(store) == PeerKnowledge.Committed => Refusals.OtherIncarnation(store, came),
-        PeerDecision.Lost => Refusals.NotTheRecorded(store, came, HasCommittedMember),
-        PeerDecision.GiveUp => _impostor,
-        PeerDecision.Unknown => Refusals.Unknown(store),
-        PeerDecision.Record when !_records.ContainsKey(store) && _records.Count >= StoresMax =>
-            Refusals.TooMany(_self.Store, store, StoresMax),
-        _ => null,
-    };
-
     // Nothing is recorded about a store that no configuration names (I-39).
     private void NotePending(PeerDecision decision, Handshake other)
     {

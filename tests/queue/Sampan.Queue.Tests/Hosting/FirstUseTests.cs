@@ -2,7 +2,7 @@ using Sampan.Queue.Hosting;
 
 namespace Sampan.Queue.Tests.Hosting;
 
-/// <summary>A sender creates only a topic that nobody has deleted or failed to create.</summary>
+/// <summary>A sender creates only a topic that was never deleted, and whose creation has not failed.</summary>
 public sealed class FirstUseTests
 {
     [Theory]

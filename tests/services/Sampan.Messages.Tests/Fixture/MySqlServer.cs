@@ -23,7 +23,7 @@ internal sealed class MySqlServer(bool isMariaDb) : IDisposable
     {
         await (_ready ??= StartAsync());
         await MySqlConnector.MySqlConnection.ClearAllPoolsAsync();
-        var server = $"Server={_folder}/socket;Protocol=Unix;User ID=root;SslMode=None";
+        var server = $"Server={_folder}/socket;Protocol=Unix;User ID=root;SslMode=Disabled";
         await new Bank(Access.MySqlConnection, server).ExecuteAsync($"create database {name}");
         return $"{server};Database={name}";
     }

@@ -69,7 +69,6 @@ internal sealed class Session : IAsyncDisposable
         }
 
         settings.Remove("Target Session Attributes");
-        settings.Remove("Multiplexing");
         settings.Enlist = false;
         var source = createSource?.Invoke(settings.ConnectionString)
             ?? new NpgsqlSlimDataSourceBuilder(settings.ConnectionString).EnableTransportSecurity()
