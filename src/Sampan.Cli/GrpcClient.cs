@@ -1,5 +1,4 @@
 using System.Net.Security;
-using System.Security.Authentication;
 using Google.Protobuf;
 using Google.Protobuf.Reflection;
 using Grpc.Core;
@@ -54,7 +53,7 @@ internal static class GrpcClient
                 case var _ when CallFailure.IsFailedHandshake(cause):
                     return "The server closed the connection before it answered: it may use TLS (https://), or require "
                         + "a certificate (--cert, --key).";
-                case AuthenticationException:
+                case var _ when CallFailure.IsTlsRefusal(cause):
                     return $"Cannot connect to the server: {cause.Message.TrimEnd('.')}.";
                 case TimeoutException:
                     return $"Cannot connect to the server: {cause.Message}";

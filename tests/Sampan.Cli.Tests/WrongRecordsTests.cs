@@ -156,7 +156,7 @@ public sealed class WrongRecordsTests(SharedClusters clusters)
                 0,
                 "Release 1 of orders is for all instances.\n",
                 "sampan: warning: the key /exact/applied/other/1 is ignored: "
-                + "its member releases is missing or wrong.\n"),
+                + "its value is not the expected record, or lacks a required member.\n"),
             await RunAsync("set", "orders", $"A={Value}"));
         Assert.Equal($"{Value}\n", (await RunAsync("get", "orders", "A")).Output);
         Assert.Contains("│ [red] [2J\uFFFD ", (await RunAsync("get", "orders")).Output, StringComparison.Ordinal);

@@ -138,8 +138,8 @@ internal static class RecordReader
 
     private static string WrongMember(string path) => $"its member {path.TrimStart('.')} is missing or wrong";
 
-    // Returns the path of the first wrong part of a value, or null. The serializer cannot check this: its generated
-    // code sets an absent init-only property to null, whatever the initializer and the nullable annotation say.
+    // Returns the path of the first wrong part of a value, or null. The serializer cannot check this: it accepts null
+    // as an element and for an absent property, whatever the nullable annotation says.
     private static string? FindWrong<T>(
         T value, Type declared, JsonSerializerOptions options, JsonPropertyInfo? owner)
         where T : class

@@ -1,3 +1,5 @@
+using System.Text.Json.Serialization;
+
 namespace Sampan.Plan;
 
 /// <summary>What a receiver knows. The value of a key, so that the next leader does not send it again.</summary>
@@ -10,5 +12,6 @@ internal sealed record Announcements
     public DateTimeOffset? SentAt { get; init; }
 
     /// <summary>The alarms by name, also those that ended within the last hour.</summary>
+    [JsonRequired]
     public SortedDictionary<string, Announcement> Alarms { get; init; } = new(StringComparer.Ordinal);
 }

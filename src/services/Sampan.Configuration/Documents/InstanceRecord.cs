@@ -1,9 +1,12 @@
+using System.Text.Json.Serialization;
+
 namespace Sampan.Documents;
 
 /// <summary>What an instance uses. The record is deleted when the instance ends.</summary>
 internal sealed record InstanceRecord
 {
     /// <summary>The releases in use, by document. An empty document has the release 0.</summary>
+    [JsonRequired]
     public SortedDictionary<string, int> Releases { get; init; } = new(StringComparer.Ordinal);
 
     /// <summary>The releases that the instance has refused, by document.</summary>

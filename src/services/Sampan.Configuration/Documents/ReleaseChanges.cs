@@ -1,3 +1,5 @@
+using System.Text.Json.Serialization;
+
 namespace Sampan.Documents;
 
 /// <summary>What a release of format 2 changes in the release before it.</summary>
@@ -27,10 +29,12 @@ internal sealed record ReleaseChanges
     public string? Next { get; init; }
 
     /// <summary>The names that are removed.</summary>
+    [JsonRequired]
     public List<string> Unset { get; init; } = [];
 
     /// <summary>The new, changed and repeated values.</summary>
     [MayContainNull]
+    [JsonRequired]
     public Dictionary<string, string?> Set { get; init; } = new(StringComparer.Ordinal);
 
     /// <summary>Returns the releases that turn the main release into these values. Few changes need only one.</summary>

@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using System.Security.Cryptography;
 using System.Text;
+using System.Text.Json.Serialization;
 
 namespace Sampan.Documents;
 
@@ -13,6 +14,7 @@ internal sealed record Rollout
     public int Release { get; init; }
 
     /// <summary>The share of the instances, in percent.</summary>
+    [JsonRequired]
     public int Percent { get; init; } = 100;
 
     /// <summary>The labels that an instance must have.</summary>

@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using System.Text.Json.Serialization;
 
 namespace Sampan.Following;
 
@@ -12,6 +13,7 @@ internal sealed record LastGoodValues
     public FileOrigin? Origin { get; init; }
 
     /// <summary>The values of each document and prefix.</summary>
+    [JsonRequired]
     public SortedDictionary<string, LastGoodLayer> Layers { get; init; } = new(StringComparer.Ordinal);
 
     /// <summary>Whether an instance of this service with these layers used the values.</summary>

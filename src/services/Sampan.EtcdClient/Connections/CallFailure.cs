@@ -50,7 +50,7 @@ internal static class CallFailure
             return failure.Status.Detail.Length > 0 ? failure.Status.Detail : $"{failure.StatusCode}";
         }
 
-        for (; cause.InnerException is not null && cause is not AuthenticationException; cause = cause.InnerException)
+        for (; cause.InnerException is not null && !IsTlsRefusal(cause); cause = cause.InnerException)
         {
             if (IsFailedHandshake(cause))
             {
@@ -60,4 +60,8 @@ internal static class CallFailure
 
         return cause.Message.TrimEnd('.');
     }
+
+    /// <summary>Whether an exception says why TLS has failed. The runtime wraps those of our own checks.</summary>
+    public static bool IsTlsRefusal(Exception cause) =>
+        cause is AuthenticationException { InnerException: not AuthenticationException };
 }

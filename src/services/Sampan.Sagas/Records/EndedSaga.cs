@@ -24,6 +24,7 @@ internal sealed record EndedSaga
     public SagaRequest? Operator { get; init; }
 
     /// <summary>The hash of <see cref="EarlierInputs"/>. It counts only without <see cref="Values"/>.</summary>
+    [JsonRequired]
     public string Input { get; init; } = string.Empty;
 
     /// <summary>The hash of <see cref="InputValues"/>, so that an ID is not used for another request.</summary>

@@ -25,6 +25,7 @@ internal sealed record SagaRequest
     };
 
     /// <summary>Who requested it.</summary>
+    [JsonRequired]
     public string By { get; init; } = string.Empty;
 
     /// <summary>Why.</summary>

@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using Sampan.Discovery.Server.Consul.Probes;
 
 namespace Sampan.Discovery.Server.Consul.Services;
@@ -35,6 +36,7 @@ internal sealed record ConsulCheck
     }
 
     /// <summary>The last state that the service has reported.</summary>
+    [JsonRequired]
     public string Status { get; init; } = CheckStatus.Critical;
 
     /// <summary>The text of the last report.</summary>

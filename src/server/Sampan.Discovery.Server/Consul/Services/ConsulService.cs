@@ -27,9 +27,11 @@ internal sealed record ConsulService
     public required int Port { get; init; }
 
     /// <summary>Labels.</summary>
+    [JsonRequired]
     public IReadOnlyList<string> Tags { get; init; } = [];
 
     /// <summary>Further values.</summary>
+    [JsonRequired]
     public SortedDictionary<string, string> Meta { get; init; } = new(StringComparer.Ordinal);
 
     /// <summary>The weights; null if the client has not set them.</summary>
@@ -44,6 +46,7 @@ internal sealed record ConsulService
 
     /// <summary>The checks, which must all pass. Without one, the service works until it is deregistered.</summary>
     [JsonIgnore]
+    [JsonRequired]
     public IReadOnlyList<ConsulCheck> Checks { get; init; } = [];
 
     /// <summary>The only check, as it is stored; null if there are several or none.</summary>

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using System.Text.Json.Serialization;
 
 namespace Sampan.Limits.Shares;
 
@@ -12,6 +13,7 @@ internal sealed record ShareTable
     public int PerSecond { get; init; }
 
     /// <summary>The entries by the names of the instances.</summary>
+    [JsonRequired]
     public SortedDictionary<string, ShareEntry> Shares { get; init; } = new(StringComparer.Ordinal);
 
     /// <summary>Reads the value of the key. Returns null if there is no table, or if it cannot be read.</summary>
