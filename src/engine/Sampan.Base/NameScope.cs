@@ -12,9 +12,6 @@ internal sealed record NameScope(string Root, string TopicPrefix, string? Servic
     /// <summary>The root of an application that states none.</summary>
     public const string DefaultRoot = "/sampan";
 
-    /// <summary>The topic in which the cluster holds back the delayed messages of all environments.</summary>
-    public const string DelayedTopic = "sampan.delayed";
-
     /// <summary>The beginning of the keys of all default caches.</summary>
     public const string Caches = "cache/";
 
@@ -58,11 +55,4 @@ internal sealed record NameScope(string Root, string TopicPrefix, string? Servic
     /// <summary>Returns the full name of a consumer group; null if there is neither a group nor a service.</summary>
     /// <param name="stated">The group that the application has stated, if any.</param>
     public string? GroupOf(string? stated) => (stated ?? Service) is { } group ? TopicPrefix + group : null;
-
-    /// <summary>
-    /// Returns the full name of a topic in a write of the key-value store. Such a write can have the full name already,
-    /// because a client outside of a service has no scope.
-    /// </summary>
-    public string TopicOfWrite(string topic) =>
-        topic is DelayedTopic || topic.StartsWith(TopicPrefix, StringComparison.Ordinal) ? topic : TopicOf(topic);
 }

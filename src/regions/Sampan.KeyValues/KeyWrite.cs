@@ -21,6 +21,9 @@ public readonly record struct KeyWrite
     /// <summary>The operation in the form of the region.</summary>
     internal WriteOperation Operation { get; }
 
+    // Whether this is a message whose topic still lacks the prefix of the environment.
+    private bool NeedsPrefix { get; init; }
+
     /// <summary>Sets the value of a key.</summary>
     [Pure]
     public static KeyWrite Put(Bytes key, Bytes value) => new(WriteOperation.Put(key.Memory, value.Memory));
@@ -47,18 +50,26 @@ public readonly record struct KeyWrite
     /// </summary>
     /// <param name="topic">
     /// The topic. It is created as for a producer if it does not exist. The client of a service adds the service's
-    /// <c>TopicPrefix</c>, unless the name begins with it.
+    /// <c>TopicPrefix</c>. It refuses a name that already begins with that prefix: use <see cref="SendWithoutPrefix"/>.
     /// </param>
     /// <param name="key">Selects the partition. Null if the order does not matter.</param>
     /// <param name="value">The value of the message.</param>
     [Pure]
-    public static KeyWrite Send(string topic, Bytes? key, Bytes value)
+    public static KeyWrite Send(string topic, Bytes? key, Bytes value) =>
+        SendWithoutPrefix(topic, key, value) with { NeedsPrefix = true };
+
+    /// <summary>The same as <c>Send</c>, except that no client adds its <c>TopicPrefix</c>.</summary>
+    /// <param name="topic">The full name of the topic.</param>
+    /// <param name="key">Selects the partition. Null if the order does not matter.</param>
+    /// <param name="value">The value of the message.</param>
+    [Pure]
+    public static KeyWrite SendWithoutPrefix(string topic, Bytes? key, Bytes value)
     {
         ArgumentException.ThrowIfNullOrEmpty(topic);
         return Send(topic, key, value, Activity.Current?.Id is { } trace ? [new("traceparent", trace)] : []);
     }
 
-    /// <summary>Sends a message with these headers. A null value makes it a tombstone.</summary>
+    /// <summary>Sends to a topic with its full name. A null value makes the message a tombstone.</summary>
     internal static KeyWrite Send(string topic, Bytes? key, Bytes? value, List<KeyValuePair<string, string>> headers)
     {
         var message = new OutboxMessage(topic, key?.Memory, value?.Memory) { Headers = headers };
@@ -132,13 +143,22 @@ public readonly record struct KeyWrite
     /// <summary>Returns the operation, in which the topic of a message has its full name.</summary>
     internal WriteOperation OperationIn(Base.NameScope scope)
     {
-        if (!Operation.IsSend || scope.TopicPrefix.Length == 0
+        if (!NeedsPrefix || scope.TopicPrefix.Length == 0
             || OutboxMessage.TryDecode(Operation.Operand) is not { } message)
         {
             return Operation;
         }
 
-        var topic = scope.TopicOfWrite(message.Topic);
+        var topic = scope.TopicOf(message.Topic);
+        if (message.Topic.StartsWith(scope.TopicPrefix, StringComparison.Ordinal))
+        {
+            // Programs for version 0.4 add the prefix themselves, but a topic can also begin with it by chance.
+            throw new ArgumentException(
+                $"Send adds the TopicPrefix \"{scope.TopicPrefix}\", but the topic \"{message.Topic}\" already begins "
+                + $"with it. If your code has added the prefix, pass \"{message.Topic[scope.TopicPrefix.Length..]}\". "
+                + $"Otherwise, state the full name with KeyWrite.SendWithoutPrefix(\"{topic}\", ...).");
+        }
+
         return Limits.CheckMessage(new(topic, message.Key, message.Value) { Headers = message.Headers }, nameof(scope));
     }
 

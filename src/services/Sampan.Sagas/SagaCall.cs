@@ -93,6 +93,9 @@ public sealed class SagaCall
     /// <summary>Whether the application that executes the saga calls its own code.</summary>
     internal bool IsStepInCode { get; init; }
 
+    /// <summary>Whether the key has arrived in the header, where its ID is a UUID.</summary>
+    internal bool IsFromHeader { get; private set; }
+
     /// <summary>The JSON options of the application; null for the defaults of ASP.NET Core.</summary>
     internal JsonSerializerOptions? Json { get; set; }
 
@@ -124,6 +127,7 @@ public sealed class SagaCall
     internal static SagaCall Read(HttpContext request)
     {
         var call = Parse(request.Request.Headers[HeaderName].ToString());
+        call.IsFromHeader = true;
         call.Json = LossWarnings.ForResults(request.RequestServices);
         call.Tenant = Tenants.Tenant.Parse(request.Request.Headers[TenantHeaderName]);
         return call;

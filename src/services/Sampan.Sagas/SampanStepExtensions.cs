@@ -41,10 +41,7 @@ public static class SampanStepExtensions
     /// </summary>
     /// <param name="services">The services of the application.</param>
     /// <param name="store">Returns the store. It is called once.</param>
-    /// <param name="inboxPrefix">
-    /// The beginning of the inbox's keys. Services that state the same prefix share an inbox. By default, each service
-    /// has its own records below <c>sampan-inbox/</c>.
-    /// </param>
+    /// <param name="inboxPrefix">The beginning of the inbox's keys. The default is <c>sampan-inbox/</c>.</param>
     /// <param name="inboxRetention">How long the inbox remembers a call: from 30 days, the default, to 3,650.</param>
     public static IServiceCollection AddTransactions(
         this IServiceCollection services,
@@ -60,7 +57,7 @@ public static class SampanStepExtensions
             .AddLoop<KeyTransaction>(services, provider => new KeyLoop(
                 provider,
                 provider.GetRequiredKeyedService<KeyValueStore>(typeof(KeyTransaction)),
-                inboxPrefix,
+                prefix,
                 retention))
             .AddKeyedSingleton(typeof(KeyTransaction), (provider, _) => store(provider))
             .AddSingleton(provider => new KeyOrders(provider, prefix))

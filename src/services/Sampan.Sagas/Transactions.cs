@@ -184,7 +184,6 @@ public sealed class Transactions<TDatabase>
             var work = new UnitOfWork(call, IsolationOf(service), (scope, _) => attempt(scope))
             {
                 Name = NameOf(code),
-                Code = typeof(TDatabase).Name,
                 Caller = _caller,
                 Store = Store,
                 InboxPrefix = InboxPrefix,

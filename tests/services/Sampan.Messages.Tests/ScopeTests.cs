@@ -1,6 +1,7 @@
 extern alias store;
 
 using Microsoft.Extensions.Caching.Distributed;
+using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Sampan.Base;
 using Sampan.Inbox;
@@ -43,7 +44,7 @@ public sealed class ScopeTests(SharedQueue queue) : IClassFixture<SharedQueue>, 
         var own = app.Services.GetRequiredService<SampanClient>().KeyValues();
 
         await own.WriteAsync(KeyWrite.Send("payouts", "ann", "1"));
-        await own.WriteAsync(KeyWrite.Send("staging-payouts", "ann", "2"));
+        await own.WriteAsync(KeyWrite.SendWithoutPrefix("staging-payouts", "ann", "2"));
         await own.TransactAsync(keys => SendAsync(keys, "3"));
         await app.Services.GetRequiredService<Transactions<KeyTransaction>>()
             .RunAsync((KeyTransaction keys) => SendAsync(keys, "4"));
@@ -57,6 +58,23 @@ public sealed class ScopeTests(SharedQueue queue) : IClassFixture<SharedQueue>, 
             keys.Send("payouts", "ann", value);
             return Task.CompletedTask;
         }
+    }
+
+    [Fact]
+    public async Task A_topic_that_begins_with_the_prefix_is_refused_because_it_has_two_meanings()
+    {
+        var own = StoreOf(Create(_staging));
+        var send = KeyWrite.Send("staging-results", "ann", "1");
+
+        var refusal = await Assert.ThrowsAsync<ArgumentException>(async () => await own.WriteAsync(send));
+        await Assert.ThrowsAsync<ArgumentException>(async () => await own.TransactAsync(keys =>
+        {
+            keys.Write(send);
+            return Task.CompletedTask;
+        }));
+
+        Assert.Contains("pass \"results\"", refusal.Message, StringComparison.Ordinal);
+        Assert.Contains("SendWithoutPrefix(\"staging-staging-results\"", refusal.Message, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -98,7 +116,7 @@ public sealed class ScopeTests(SharedQueue queue) : IClassFixture<SharedQueue>, 
     }
 
     [Fact]
-    public async Task Each_service_and_environment_serves_a_key_once_and_undoes_its_own_step()
+    public async Task Each_stated_service_and_environment_serves_a_key_once_and_undoes_its_own_step()
     {
         NameScope[] scopes = [_shop, _shop with { Service = "stock" }, _staging];
         foreach (var scope in scopes.Concat(scopes))
@@ -116,20 +134,6 @@ public sealed class ScopeTests(SharedQueue queue) : IClassFixture<SharedQueue>, 
             await CallAsync(Create(scope), isUndo: true);
         }
 
-        Assert.Equal(0, await Store.AddAsync(_key, 0));
-    }
-
-    [Fact]
-    public async Task A_renamed_service_undoes_its_step_once_it_states_its_inbox()
-    {
-        var renamed = _shop with { Service = "store" };
-        await CallAsync(Create(_shop), isUndo: false);
-
-        var unclear = await Assert.ThrowsAsync<InvalidOperationException>(
-            () => CallAsync(Create(renamed), isUndo: true));
-        await CallAsync(Create(renamed, prefix: "sampan-inbox/"), isUndo: true);
-
-        Assert.Contains("inboxPrefix: \"sampan-inbox/\"", unclear.Message, StringComparison.Ordinal);
         Assert.Equal(0, await Store.AddAsync(_key, 0));
     }
 
@@ -184,9 +188,12 @@ public sealed class ScopeTests(SharedQueue queue) : IClassFixture<SharedQueue>, 
 
     private TransactionTester Create(NameScope scope, string? prefix = null)
     {
+        var settings = new ConfigurationBuilder()
+            .AddInMemoryCollection([new(InboxNames.SharedWith, "shop@/sampan,; stock@/sampan,")]).Build();
         _applications.Add(new TransactionTester(services => AddClient(services).AddSingleton(scope)
+            .AddSingleton<IConfiguration>(settings)
             .AddSampanCache(prefix)
-            .AddTransactions(provider => provider.GetRequiredService<SampanClient>().KeyValues(), prefix)));
+            .AddTransactions(provider => provider.GetRequiredService<SampanClient>().KeyValues())));
         return _applications[^1];
     }
 

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Text;
+using Sampan.Inbox;
 using Sampan.Json;
 using Sampan.SqlTransactions;
 using Sampan.Tenants;
@@ -78,7 +79,7 @@ internal sealed class MessageWriter(MessageFormat format, CurrentTenant tenants,
         var message = new OutgoingMessage
         {
             Topic = topic,
-            Id = options.Id ?? Guid.NewGuid().ToString(),
+            Id = options.Id ?? CreateId(headers.GetValueOrDefault(MessageHeaders.Type)),
             OwnId = options.IsIdUnique ? null : options.Id,
             Key = key,
             Value = bytes,
@@ -96,6 +97,11 @@ internal sealed class MessageWriter(MessageFormat format, CurrentTenant tenants,
 
         void Add(string name, string? text) => _ = text is not null && headers.TryAdd(name, text);
     }
+
+    // An inbox shortens a type that is not a valid ID, so an ID cannot imply that type.
+    private static string CreateId(string? types) => types?.Split(' ') is [var type, ..] && MessageHeaders.IsId(type)
+        ? GeneratedIds.Create(type)
+        : Guid.NewGuid().ToString();
 
     private Task<bool> TryJoinAsync(KeyAttempt attempt, OutgoingMessage message)
     {

@@ -4,7 +4,7 @@ namespace Sampan.Messaging;
 internal static class TopicNames
 {
     /// <summary>The topic in which the cluster holds messages back.</summary>
-    public const string Delayed = Base.NameScope.DelayedTopic;
+    public const string Delayed = "sampan.delayed";
 
     private const int LengthMax = 249;
 

@@ -11,15 +11,14 @@ namespace Sampan.SqlTransactions;
 /// <param name="call">The call.</param>
 /// <param name="dialect">The database.</param>
 /// <param name="hasResult">Whether a duplicate gets the stored result, if there is one.</param>
-/// <param name="owner">The owner of the call; null if it is unknown.</param>
-internal sealed class InboxGate(SagaCall call, SqlDialect dialect, bool hasResult, InboxOwner? owner)
+/// <param name="caller">Who asks for the call; null if it is unknown.</param>
+internal sealed class InboxGate(SagaCall call, SqlDialect dialect, bool hasResult, InboxCaller? caller)
 {
     private readonly InboxTable _table = new(dialect);
 
-    // The key of the call's row, if another owner has the plain key.
-    private SagaCall? _qualified;
+    private int _slot = InboxCaller.FirstSlot;
 
-    private SagaCall Row => _qualified ?? call;
+    private SagaCall Row => _slot == InboxCaller.FirstSlot ? call : RowOf(call.Step, _slot);
 
     /// <summary>Records the call. Returns null if its code must run in this transaction.</summary>
     public async Task<InboxOutcome?> EnterAsync(DbTransaction transaction)
@@ -60,72 +59,55 @@ internal sealed class InboxGate(SagaCall call, SqlDialect dialect, bool hasResul
         return SagaAnswer.DoneWithJson(_ => json);
     }
 
-    // Inserts the row of the call's owner. Returns false if it exists.
+    // Finds the slot of the call, and inserts its row. Returns false if the row exists.
     private async Task<bool> TryInsertAsync(DbTransaction transaction, string state)
     {
-        var isFirst = await _table.TryInsertAsync(transaction, call, state).ConfigureAwait(false);
-        if (owner is null)
+        for (; !await _table.TryInsertAsync(transaction, Row, state).ConfigureAwait(false); _slot++)
         {
-            return isFirst;
-        }
-
-        var ownerRow = InboxTable.OwnerRowOf(call);
-        if (isFirst)
-        {
-            await _table.SetAsync(transaction, ownerRow, owner.Write()).ConfigureAwait(false);
-            return true;
-        }
-
-        if (await FindOtherOwnerAsync(transaction, call).ConfigureAwait(false) is not { } other)
-        {
-            if (call.IsUndo)
+            if (await OwnsAsync(transaction, Row).ConfigureAwait(false))
             {
-                // The undo renews the row of its step.
-                await _table.RenewAsync(transaction, ownerRow).ConfigureAwait(false);
+                if (call.IsUndo && caller is not null)
+                {
+                    // The undo renews the row of its step.
+                    await _table.RenewAsync(transaction, InboxTable.OwnerRowOf(Row)).ConfigureAwait(false);
+                }
+
+                return false;
             }
 
-            return false;
+            // A later call finds the next slot only through these two rows, so they must not be deleted before it.
+            await _table.RenewAsync(transaction, Row).ConfigureAwait(false);
+            await _table.RenewAsync(transaction, InboxTable.OwnerRowOf(Row)).ConfigureAwait(false);
         }
 
-        // A later call finds the qualified row only through these two, so they must not be deleted before it.
-        await _table.RenewAsync(transaction, call).ConfigureAwait(false);
-        await _table.RenewAsync(transaction, ownerRow).ConfigureAwait(false);
-        _qualified = Qualify(call, owner);
-        var isNew = await _table.TryInsertAsync(transaction, _qualified, state).ConfigureAwait(false);
-        if (isNew && call.IsUndo
-            && await InboxTable.ReadAsync(transaction, call).ConfigureAwait(false) is InboxStates.Done)
+        if (caller?.RecordFor(_slot) is { } owner)
         {
-            throw new InvalidOperationException(
-                $"{other.DescribeUnclearUndo(call)} Undo the step in that service. If this service has taken the step "
-                + $"over, delete the row of sampan_inbox with the step {PlainText.Name(ownerRow.Step)}.");
+            await _table.SetAsync(transaction, InboxTable.OwnerRowOf(Row), owner).ConfigureAwait(false);
         }
 
-        return isNew;
+        return true;
     }
 
-    private static SagaCall Qualify(SagaCall row, InboxOwner owner) => new(row.Saga, $"{row.Step}/{owner.Suffix}");
+    private SagaCall RowOf(string step, int slot) => new(call.Saga, InboxCaller.NameOfSlot(step, slot));
 
-    // Returns the owner of an existing row, unless that can be the owner of the call.
-    private async Task<InboxOwner?> FindOtherOwnerAsync(DbTransaction transaction, SagaCall row)
-    {
-        var text = await InboxTable.ReadAsync(transaction, InboxTable.OwnerRowOf(row)).ConfigureAwait(false);
-        return InboxOwner.Parse(text) is { } first && owner?.IsOtherThan(first) == true ? first : null;
-    }
+    private async Task<bool> OwnsAsync(DbTransaction transaction, SagaCall row) => caller is null
+        || caller.Owns(await InboxTable.ReadAsync(transaction, InboxTable.OwnerRowOf(row)).ConfigureAwait(false));
 
     private async Task<bool> IsConfirmedAsync(DbTransaction transaction)
     {
-        var confirm = new SagaCall(call.Saga, $"{call.Step}.confirm");
-        if (!await _table.ExistsAsync(transaction, confirm).ConfigureAwait(false))
+        for (var slot = InboxCaller.FirstSlot; ; slot++)
         {
-            return false;
-        }
+            var confirm = RowOf($"{call.Step}.confirm", slot);
+            if (!await _table.ExistsAsync(transaction, confirm).ConfigureAwait(false))
+            {
+                return false;
+            }
 
-        if (owner is null || await FindOtherOwnerAsync(transaction, confirm).ConfigureAwait(false) is null)
-        {
-            return true;
+            if (await OwnsAsync(transaction, confirm).ConfigureAwait(false))
+            {
+                return true;
+            }
         }
-
-        return await _table.ExistsAsync(transaction, Qualify(confirm, owner)).ConfigureAwait(false);
     }
 
     private async Task<InboxOutcome?> EnterUndoAsync(DbTransaction transaction)

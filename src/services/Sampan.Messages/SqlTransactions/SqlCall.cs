@@ -49,8 +49,8 @@ internal sealed class SqlCall(
     /// <summary>Throws if the code has changed the services of its caller; null if nothing is checked.</summary>
     public Action<SqlSession>? CheckCaller { get; init; }
 
-    /// <summary>The owner of the call; null if it is unknown.</summary>
-    public InboxOwner? Owner { get; init; }
+    /// <summary>Who asks for the call; null if it is unknown.</summary>
+    public InboxCaller? Caller { get; init; }
 
     /// <summary>Where the derived groups of a message are recorded; null if it has none.</summary>
     public GroupRows? Groups { get; init; }
@@ -151,7 +151,7 @@ internal sealed class SqlCall(
                     claim(await new InboxTable(dialect).ReadPlaceAsync(session.Transaction).ConfigureAwait(false));
                 }
 
-                var gate = _gate = new InboxGate(call, dialect, hasResult: !call.IsMessage, Owner);
+                var gate = _gate = new InboxGate(call, dialect, hasResult: !call.IsMessage, Caller);
                 var outcome = Refusal is null
                     ? await gate.EnterAsync(session.Transaction).ConfigureAwait(false)
                     : await gate.RefuseAsync(session.Transaction, Refusal).ConfigureAwait(false);

@@ -2,7 +2,6 @@ using System.Collections.Concurrent;
 using System.Data;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
-using Sampan.Base;
 using Sampan.Inbox;
 using Sampan.Transactional;
 
@@ -15,7 +14,7 @@ internal sealed class SqlLoop(IServiceProvider services, SqlDatabase database, S
     private readonly CurrentTransaction _current = services.GetRequiredService<CurrentTransaction>();
     private readonly ILogger _logger = SampanMessageExtensions.LoggerOf(services);
     private readonly AttemptQueues _queues = new(AttemptQueues.Patience);
-    private readonly NameScope? _scope = services.GetService<NameScope>();
+    private readonly InboxNames _names = new(services);
     private readonly ConcurrentDictionary<(string Database, string Schema), GroupRows> _groups = [];
 
     /// <inheritdoc/>
@@ -51,7 +50,7 @@ internal sealed class SqlLoop(IServiceProvider services, SqlDatabase database, S
         SqlCall CreateCall(AttemptScope? firstScope) => new(services, database, dialect, work, isolation, firstScope)
         {
             CheckCaller = checkCaller,
-            Owner = work.Call is { } call ? InboxOwner.Of(call, _scope, $"{schema}/{work.Code}") : null,
+            Caller = _names.CallerOf(work),
             Groups = work.Call?.Groups is [_, ..] ? GroupsOf(name, schema, dialect) : null,
         };
     }

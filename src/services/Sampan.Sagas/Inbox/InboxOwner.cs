@@ -1,96 +1,87 @@
-using System.Security.Cryptography;
-using System.Text;
-using Sampan.Base;
-
 namespace Sampan.Inbox;
 
 /// <summary>Tells apart the calls and the messages that have the same key in one inbox.</summary>
-/// <remarks>
-/// The first call keeps the plain key, and a second record names its owner. Only a call whose owner is known to differ
-/// gets a key with its <see cref="Suffix"/>. So an instance that knows no owners, such as one of version 0.4, finds a
-/// record for every call that has taken effect. An empty part is unknown, and equals any other.
-/// </remarks>
-/// <param name="Type">The class of a message.</param>
-/// <param name="Environment">The environment of the application.</param>
-/// <param name="Service">The service that serves a call. A message has its consumer group in its key instead.</param>
-/// <param name="Code">
-/// The schema and the class that serve a call in a SQL database. The same code has the same effect there, so it stays
-/// the owner when its service is renamed.
+/// <param name="Kind">How the call has arrived.</param>
+/// <param name="Name">The type of a message, or the service that serves any other call.</param>
+/// <param name="Environment">
+/// The environment in which a client has chosen the key. It is empty for a saga, whose UUID is unique everywhere, and
+/// for a message, whose key has the full names of its topic and its group.
 /// </param>
-internal sealed record InboxOwner(string Type, string Environment, string Service, string Code)
+internal sealed record InboxOwner(InboxOwner.Arrival Kind, string Name, string Environment)
 {
-    // A saga can continue in any service that declares it. No service has this name.
-    private const string Sagas = "@sagas";
     private const string Format = "1";
 
-    /// <summary>The last part of the key if another owner has the plain key.</summary>
-    public string Suffix
+    /// <summary>How a call has arrived. Records contain these numbers.</summary>
+    public enum Arrival
     {
-        get
-        {
-            var hash = SHA256.HashData(Encoding.UTF8.GetBytes((this with { Code = string.Empty }).Write()));
-            return $"@{Convert.ToHexStringLower(hash.AsSpan(0, 16))}";
-        }
+        /// <summary>A request of a saga or a client. Its key can reach several services.</summary>
+        Request = 0,
+
+        /// <summary>The saga has called its own code, in whichever service executes it.</summary>
+        StepInCode = 1,
+
+        /// <summary>A consumer group has delivered a message.</summary>
+        Message = 2,
     }
 
-    /// <summary>Returns the owner of a call; null if nothing is known about it.</summary>
-    /// <param name="call">The call.</param>
-    /// <param name="scope">The scope of the application; null if it has no cluster.</param>
-    /// <param name="code">See <see cref="Code"/>.</param>
-    public static InboxOwner? Of(SagaCall call, NameScope? scope, string code)
+    /// <summary>What the record of one owner means for the call of another.</summary>
+    public enum Outcome
     {
-        if (call.IsMessage)
-        {
-            var isUnknown = scope is null && call.MessageType is null;
-            return isUnknown ? null : new(call.MessageType ?? "", scope?.Environment ?? "", Service: "", Code: "");
-        }
+        /// <summary>It is a record of the same call.</summary>
+        Same = 0,
 
-        if (scope is null)
-        {
-            return null;
-        }
+        /// <summary>It is the record of another call with the same key.</summary>
+        Other = 1,
 
-        // Sampan has chosen the UUID of such a call, so it is the same saga in whichever environment it runs.
-        if (call.IsStepInCode)
-        {
-            return new(Type: "", Environment: "", Sagas, code);
-        }
-
-        return new(Type: "", scope.Environment, scope.Service ?? "", code);
+        /// <summary>A renamed service and a second service look alike, so the application must state which.</summary>
+        Unclear = 2,
     }
+
+    /// <summary>The name with the environment, as the settings state it.</summary>
+    public string FullName => $"{Name}@{Environment}";
 
     /// <summary>Reads a record; null if there is none, or if it is not one of this format.</summary>
     public static InboxOwner? Parse(string? text) =>
-        text?.Split(' ').Select(Uri.UnescapeDataString).ToArray() is [Format, var type, var place, var name, var code]
-            ? new(type, place, name, code)
+        text?.Split(' ') is [Format, var kind and ("0" or "1" or "2"), var name, var environment]
+            ? new(Enum.Parse<Arrival>(kind), Uri.UnescapeDataString(name), Uri.UnescapeDataString(environment))
             : null;
 
-    /// <summary>Whether the record of the first owner says nothing about the call of this one.</summary>
-    public bool IsOtherThan(InboxOwner first)
+    /// <summary>Decides what a record means for a call of this owner.</summary>
+    /// <param name="recorded">The owner of the record.</param>
+    /// <param name="isAlias">Whether the application states that the recorded name is its own.</param>
+    /// <param name="isShared">Whether it states that the recorded name is that of another service.</param>
+    public Outcome Decide(InboxOwner recorded, bool isAlias, bool isShared)
     {
-        if (Differ(Type, first.Type) || Differ(Environment, first.Environment))
+        var hasSameName = string.Equals(Name, recorded.Name, StringComparison.Ordinal);
+        if (Kind == Arrival.Message || recorded.Kind == Arrival.Message)
         {
-            return true;
+            return Kind == recorded.Kind && !hasSameName ? Outcome.Other : Outcome.Same;
         }
 
-        var isSameCode = Code.Length > 0 && string.Equals(Code, first.Code, StringComparison.Ordinal);
-        return Differ(Service, first.Service) && !isSameCode;
+        if (Kind == Arrival.StepInCode && recorded.Kind == Arrival.StepInCode)
+        {
+            return Outcome.Same;
+        }
+
+        if (hasSameName && !HasOtherEnvironment(recorded))
+        {
+            return Outcome.Same;
+        }
+
+        if (isAlias == isShared)
+        {
+            return Outcome.Unclear;
+        }
+
+        return isAlias ? Outcome.Same : Outcome.Other;
     }
 
-    /// <summary>
-    /// The error for an undo that has no record of its own, while the step of this owner is done. That step can be one
-    /// of another service, or one of the same service under its previous name.
-    /// </summary>
-    public string DescribeUnclearUndo(SagaCall call) =>
-        $"The inbox has the step {PlainText.Name(call.Step)} of {PlainText.Name(call.Saga)} as done by the service "
-        + $"\"{PlainText.Name(Service)}\" of the environment "
-        + $"\"{PlainText.Name(Uri.UnescapeDataString(Environment))}\", so it is unknown whether this service must "
-        + "undo it.";
+    /// <summary>Returns the shortest name with which the settings of this owner can state another one.</summary>
+    public string NameOf(InboxOwner other) => HasOtherEnvironment(other) ? other.FullName : other.Name;
 
     /// <summary>Returns the text of the record.</summary>
-    public string Write() =>
-        string.Join(' ', ((string[])[Format, Type, Environment, Service, Code]).Select(Uri.EscapeDataString));
+    public string Write() => $"{Format} {Kind:D} {Uri.EscapeDataString(Name)} {Uri.EscapeDataString(Environment)}";
 
-    private static bool Differ(string one, string other) =>
-        one.Length > 0 && other.Length > 0 && !string.Equals(one, other, StringComparison.Ordinal);
+    private bool HasOtherEnvironment(InboxOwner other) => Environment.Length > 0 && other.Environment.Length > 0
+        && !string.Equals(Environment, other.Environment, StringComparison.Ordinal);
 }

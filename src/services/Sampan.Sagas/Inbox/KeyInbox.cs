@@ -7,7 +7,8 @@ namespace Sampan.Inbox;
 /// <remarks>
 /// The transaction of the work also reads and writes the key <c>PREFIX STEP/ID[/TENANT]</c>. Its value has four lines:
 /// the format (1), the state, the tenant with its identity, and the JSON of the result. Its
-/// <see cref="InboxOwner"/> is in the same key with <c>/@owner</c>, and other owners append their suffix instead.
+/// <see cref="InboxOwner"/> is in the same key with <c>/@owner</c>. <see cref="InboxCaller"/> describes the slots of
+/// further owners.
 /// </remarks>
 internal sealed class KeyInbox(
     SagaCall call, KeyValueStore store, string prefix, TimeSpan retention, Func<KeyTransaction, Task<SagaAnswer>> work)
@@ -22,8 +23,8 @@ internal sealed class KeyInbox(
     private bool _isRenewed;
     private string? _refusal;
 
-    /// <summary>The owner of the call; null if it is unknown.</summary>
-    public InboxOwner? Owner { get; init; }
+    /// <summary>Who asks for the call; null if it is unknown.</summary>
+    public InboxCaller? Caller { get; init; }
 
     /// <summary>Where the call is recorded.</summary>
     public InboxPlace Place => new(KeyOf(call.Step), store);
@@ -95,10 +96,6 @@ internal sealed class KeyInbox(
                 return SagaAnswer.Refused(_refusal);
             case (null, false):
                 return await WorkAsync(keys, record, Done).ConfigureAwait(false);
-            case (null, true) when record.DoneBy is { } other:
-                throw new InvalidOperationException(
-                    $"{other.DescribeUnclearUndo(call)} If you have renamed the service, pass inboxPrefix: "
-                    + $"\"{prefix}\" to AddTransactions. Otherwise, undo the step in that service first.");
             case (null, true):
                 // The undo of a step that has not run. This key also refuses the step if it arrives later.
                 RequireRecent();
@@ -118,26 +115,30 @@ internal sealed class KeyInbox(
 
     private async Task<Record> FindAsync(KeyTransaction keys, string step)
     {
-        var key = KeyOf(step);
-        var first = await keys.GetAsync(key).ConfigureAwait(false);
-        var state = Parse(first).State;
-        if (state is null || Owner is null)
+        List<KeyValue?> kept = [];
+        for (var slot = InboxCaller.FirstSlot; ; slot++)
         {
-            return new Record(key, first) { IsFirst = state is null };
-        }
+            var key = InboxCaller.NameOfSlot(KeyOf(step), slot);
+            var found = await keys.GetAsync(key).ConfigureAwait(false);
+            if (Parse(found).State is null)
+            {
+                return new Record(key, found, kept) { NewOwner = Caller?.RecordFor(slot) };
+            }
 
-        var named = await keys.GetAsync(OwnerKeyOf(key)).ConfigureAwait(false);
-        if (InboxOwner.Parse(named?.Value.ToString()) is not { } other || !Owner.IsOtherThan(other))
-        {
-            return new Record(key, first) { Kept = [named] };
-        }
+            if (Caller is null)
+            {
+                return new Record(key, found, kept);
+            }
 
-        var own = $"{key}/{Owner.Suffix}";
-        return new Record(own, await keys.GetAsync(own).ConfigureAwait(false))
-        {
-            Kept = [first, named],
-            DoneBy = state is Done ? other : null,
-        };
+            var named = await keys.GetAsync(OwnerKeyOf(key)).ConfigureAwait(false);
+            kept.Add(named);
+            if (Caller.Owns(named?.Value.ToString()))
+            {
+                return new Record(key, found, kept);
+            }
+
+            kept.Add(found);
+        }
     }
 
     private async Task<SagaAnswer> WorkAsync(KeyTransaction keys, Record record, string state)
@@ -168,9 +169,9 @@ internal sealed class KeyInbox(
         var life = retention + _margin;
         var value = $"1\n{state}\n{Uri.EscapeDataString($"{call.IdOwner}")}\n{result}";
         keys.Write(KeyWrite.Put(record.Key, value).ExpireAfter(life));
-        if (record.IsFirst && Owner is not null)
+        if (record.NewOwner is { } owner)
         {
-            keys.Write(KeyWrite.Put(OwnerKeyOf(record.Key), Owner.Write()).ExpireAfter(life));
+            keys.Write(KeyWrite.Put(OwnerKeyOf(record.Key), owner).ExpireAfter(life));
         }
 
         foreach (var kept in record.Kept.OfType<KeyValue>().Where(one => one.ExpiresAt < _now + life))
@@ -192,16 +193,11 @@ internal sealed class KeyInbox(
             + "effect. If it has not, delete the key."),
     };
 
-    // The key in which the owner of the call records a step, and its value.
-    private sealed record Record(string Key, KeyValue? Found)
+    // The key in which the owner of the call records a step, and its value. A later call finds this key through the
+    // kept ones, so they must not expire before it.
+    private sealed record Record(string Key, KeyValue? Found, IReadOnlyList<KeyValue?> Kept)
     {
-        // Whether no call has the plain key yet.
-        public bool IsFirst { get; init; }
-
-        // The keys through which a later call finds this one, so they must not expire before it.
-        public KeyValue?[] Kept { get; init; } = [];
-
-        // The other owner whose step with the plain key is done.
-        public InboxOwner? DoneBy { get; init; }
+        // The record of the owner that the first write of the key adds.
+        public string? NewOwner { get; init; }
     }
 }

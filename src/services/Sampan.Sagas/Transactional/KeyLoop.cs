@@ -8,12 +8,13 @@ namespace Sampan.Transactional;
 /// <summary>
 /// Runs transactional code in the key-value store, whose transactions retry their conflicts. Any thread.
 /// </summary>
-internal sealed class KeyLoop(IServiceProvider services, KeyValueStore store, string? inboxPrefix, TimeSpan retention)
+internal sealed class KeyLoop(IServiceProvider services, KeyValueStore store, string inboxPrefix, TimeSpan retention)
     : ITransactionLoop
 {
     private readonly CurrentTransaction _current = services.GetRequiredService<CurrentTransaction>();
     private readonly KeyOrders _orders = services.GetRequiredService<KeyOrders>();
     private readonly NameScope? _scope = services.GetService<NameScope>();
+    private readonly InboxNames _names = new(services);
     private readonly GroupKeys _groups = new();
 
     /// <inheritdoc/>
@@ -45,17 +46,14 @@ internal sealed class KeyLoop(IServiceProvider services, KeyValueStore store, st
                 return result;
             }
 
-            var stated = work.InboxPrefix ?? inboxPrefix;
+            var prefix = work.InboxPrefix ?? inboxPrefix;
             foreach (var group in call.Groups)
             {
-                await _groups.EnsureAsync(target, stated ?? NameScope.Inbox, group, stop).ConfigureAwait(false);
+                await _groups.EnsureAsync(target, prefix, group, stop).ConfigureAwait(false);
             }
 
             // After a conflict with a copy of the call, the last transaction does not run the code.
-            var inbox = new KeyInbox(call, target, stated ?? NameScope.Inbox, retention, AttemptAsync)
-            {
-                Owner = OwnerOf(call, isPrefixStated: stated is not null),
-            };
+            var inbox = new KeyInbox(call, target, prefix, retention, AttemptAsync) { Caller = _names.CallerOf(work) };
             work.Claim?.Invoke(inbox.Place);
             var answer = await inbox.ExecuteAsync(stop).ConfigureAwait(false);
             committed = answer.IsDone ? inbox.LastTransaction : null;
@@ -76,15 +74,7 @@ internal sealed class KeyLoop(IServiceProvider services, KeyValueStore store, st
 
     /// <inheritdoc/>
     public Task RecordAsync(DerivedGroup group, CancellationToken stop) =>
-        _groups.EnsureAsync(store, inboxPrefix ?? NameScope.Inbox, group, stop);
-
-    // A stated prefix names the inbox instead of the service. The code is no part of the owner, because two services
-    // with the same classes can change different keys of the store that they share.
-    private InboxOwner? OwnerOf(SagaCall call, bool isPrefixStated)
-    {
-        var owner = InboxOwner.Of(call, _scope, code: string.Empty);
-        return isPrefixStated && owner is not null ? owner with { Service = string.Empty } : owner;
-    }
+        _groups.EnsureAsync(store, inboxPrefix, group, stop);
 
     private async Task<SagaAnswer> CallAsync(UnitOfWork work, KeyAttempt attempt)
     {

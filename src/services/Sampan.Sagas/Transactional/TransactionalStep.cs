@@ -48,7 +48,6 @@ internal sealed class TransactionalStep<
             call, _isolation, (scope, end) => InvokeAsync(scope.Create<TStep>(), read(), call, end))
         {
             Name = typeof(TStep).Name,
-            Code = typeof(TStep).Name,
             Caller = caller,
         };
         return _loop.RunAsync(work, stop);

@@ -16,9 +16,6 @@ internal sealed class UnitOfWork(
     /// <summary>Names the code. Its calls wait in one line, so that their conflicts do not delay other code.</summary>
     public required string Name { get; init; }
 
-    /// <summary>The class of a step, or the type of a delegate's database. It is the same in each build.</summary>
-    public string Code { get; init; } = string.Empty;
-
     /// <summary>The stated level, or <see cref="IsolationLevel.Unspecified"/>.</summary>
     public IsolationLevel Isolation => isolation;
 

@@ -30,6 +30,7 @@ internal sealed class ServiceSettings
             nameof(SampanDiscoveryOptions.WarmUp), nameof(SampanDiscoveryOptions.Connections),
             nameof(SafeRetriesOnly), nameof(SampanDiscoveryOptions.Weight),
             "Kafka", "TopicPrefix", // Sampan.Messages reads them.
+            "InboxAliases", "InboxSharedWith", // Sampan.Sagas reads them.
         ];
         if (section.GetChildren().FirstOrDefault(
             setting => !names.Contains(setting.Key, StringComparer.OrdinalIgnoreCase)) is { } unknown)

@@ -1,4 +1,5 @@
 using System.Data.Common;
+using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Sampan.Base;
 using Sampan.Inbox;
@@ -13,29 +14,52 @@ public sealed class OwnerTests(Databases databases)
 {
     private static readonly NameScope _shop = new("/live", "live-", "shop");
 
-    // An owner is "type,environment,service,code".
+    // An owner is "kind,name,environment". The outcomes are for no setting, an alias, a shared inbox, and both.
     [Theory]
-    [InlineData("Paid,live,,", "Paid,live,,", false)]
-    [InlineData("Paid,live,,", "Refunded,live,,", true)]
-    [InlineData("Paid,live,,", ",live,,", false)]
-    [InlineData("Paid,live,,", "Paid,test,,", true)]
-    [InlineData("Paid,,,", "Paid,test,,", false)]
-    [InlineData(",live,shop,Pay", ",live,shop,Charge", false)]
-    [InlineData(",live,shop,Pay", ",live,store,Pay", false)]
-    [InlineData(",live,shop,Pay", ",test,shop,Pay", true)]
-    [InlineData(",live,shop,Pay", ",live,stock,Reserve", true)]
-    [InlineData(",live,shop,", ",live,stock,", true)]
-    [InlineData(",live,shop,", ",live,,", false)]
-    public void Only_a_known_difference_makes_another_owner(string one, string other, bool isOther)
+    [InlineData("Message,Paid,", "Message,Paid,", "Same Same Same Same")]
+    [InlineData("Message,Paid,", "Message,Refunded,", "Other Other Other Other")]
+    [InlineData("Message,Paid,", "Request,shop,live", "Same Same Same Same")]
+    [InlineData("Message,Paid,", "StepInCode,shop,", "Same Same Same Same")]
+    [InlineData("StepInCode,shop,", "StepInCode,stock,", "Same Same Same Same")]
+    [InlineData("StepInCode,shop,", "Request,shop,", "Same Same Same Same")]
+    [InlineData("StepInCode,shop,", "Request,stock,", "Unclear Same Other Unclear")]
+    [InlineData("Request,shop,", "Request,shop,live", "Same Same Same Same")]
+    [InlineData("Request,shop,", "Request,stock,", "Unclear Same Other Unclear")]
+    [InlineData("Request,shop,live", "Request,shop,live", "Same Same Same Same")]
+    [InlineData("Request,shop,live", "Request,shop,test", "Unclear Same Other Unclear")]
+    [InlineData("Request,My Shop,live", "Request,stock,live", "Unclear Same Other Unclear")]
+    public void Only_a_setting_decides_about_another_service(string one, string other, string outcomes)
     {
-        Assert.Equal(isOther, Store(one).IsOtherThan(Store(other)));
-        Assert.Equal(isOther, Store(other).IsOtherThan(Store(one)));
+        Assert.Equal(outcomes, Decide(Store(one), Store(other)));
+        Assert.Equal(outcomes, Decide(Store(other), Store(one)));
+
+        static string Decide(InboxOwner own, InboxOwner recorded)
+        {
+            bool[] both = [false, true];
+            return string.Join(
+                ' ', from isShared in both from isAlias in both select own.Decide(recorded, isAlias, isShared));
+        }
 
         static InboxOwner Store(string text)
         {
             var parts = text.Split(',');
-            return InboxOwner.Parse(new InboxOwner(parts[0], parts[1], parts[2], parts[3]).Write())!;
+            var owner = new InboxOwner(Enum.Parse<InboxOwner.Arrival>(parts[0]), parts[1], parts[2]);
+            return InboxOwner.Parse(owner.Write())!;
         }
+    }
+
+    [Fact]
+    public void A_generated_ID_is_a_UUID_that_implies_its_type()
+    {
+        var id = GeneratedIds.Create("Paid");
+
+        Assert.Equal(8, Guid.ParseExact(id, "D").Version);
+        Assert.True(GeneratedIds.IsFor(id, "Paid"));
+        Assert.False(GeneratedIds.IsFor(id, "Refunded"));
+        Assert.False(GeneratedIds.IsGenerated($"{Guid.NewGuid()}"));
+
+        // Stored messages have this form.
+        Assert.True(GeneratedIds.IsFor("00000000-0000-8000-8000-00005a069283", "123456789"));
     }
 
     [Theory]
@@ -96,15 +120,13 @@ public sealed class OwnerTests(Databases databases)
     {
         var bank = await databases.CreateAsync(access);
         await using var first = Create(bank, _shop);
-        await using var second = Create(bank, _shop with { Root = root, Service = service });
+        await using var second = Create(
+            bank,
+            _shop with { Root = root, Service = service },
+            [new($"{InboxNames.SharedWith}:0", "shop@/live,live-")]);
         var call = Bank.NewCall();
         await first.Tester.CallStepAsync<int, Withdraw>(30, call);
         await first.Tester.CallStepAsync<int, Withdraw>(0, new SagaCall(call.Saga, "withdraw.confirm"));
-
-        // The service could also be the first one under a new name, whose step must be undone.
-        var unclear = await Assert.ThrowsAsync<InvalidOperationException>(
-            () => second.Tester.CallStepAsync<int, Reserve>(5, Bank.UndoOf(call)));
-        Assert.Contains("done by the service \"shop\"", unclear.Message, StringComparison.Ordinal);
 
         await second.Tester.CallStepAsync<int, Reserve>(5, call);
         var again = await second.Tester.CallStepAsync<int, Reserve>(6, call);
@@ -115,25 +137,17 @@ public sealed class OwnerTests(Databases databases)
         await second.Tester.CallStepAsync<int, Reserve>(5, Bank.UndoOf(call));
         await first.AssertAsync(70);
         Assert.Equal("done", await bank.ReadStateAsync(call));
+
+        // The undo of a step that only the first service has run changes nothing.
+        var other = Bank.NewCall();
+        await first.Tester.CallStepAsync<int, Withdraw>(30, other);
+        await second.Tester.CallStepAsync<int, Reserve>(5, Bank.UndoOf(other));
+        await first.AssertAsync(40);
     }
 
-    [Fact]
-    public async Task A_renamed_service_skips_and_undoes_its_earlier_step()
-    {
-        var bank = await databases.CreateAsync(Access.SqliteConnection);
-        await using var before = Create(bank, _shop);
-        await using var after = Create(bank, _shop with { Service = "store" });
-        var call = Bank.NewCall();
-
-        await before.Tester.CallStepAsync<int, Withdraw>(30, call);
-        await after.Tester.CallStepAsync<int, Withdraw>(30, call);
-        await after.AssertAsync(70);
-
-        await after.Tester.CallStepAsync<int, Withdraw>(30, Bank.UndoOf(call));
-        await after.AssertAsync(100);
-    }
-
-    private static TestedBank Create(Bank bank, NameScope scope) => new(bank, services => services.AddSingleton(scope));
+    private static TestedBank Create(Bank bank, NameScope scope, params KeyValuePair<string, string?>[] settings) =>
+        new(bank, services => services.AddSingleton(scope)
+            .AddSingleton<IConfiguration>(new ConfigurationBuilder().AddInMemoryCollection(settings).Build()));
 
     private static Task AddAsync(IServiceProvider scope, int amount) =>
         Bank.ExecuteAsync(scope, $"""update "Accounts" set "Balance" = "Balance" + {amount}""");
