@@ -20,8 +20,9 @@ public sealed record SampanJobStoreOptions
     public TimeSpan MisfireThreshold { get; set; } = TimeSpan.FromMinutes(1);
 
     /// <summary>
-    /// Whether a failed or lost run raises the alarm <c>jobs.SCHEDULER</c>, which the job's next success ends. The
-    /// default is <c>true</c>. With users, the program needs the right to write <c>/sampan/alarms/jobs.SCHEDULER/</c>.
+    /// Whether a failed or lost run raises the alarm <c>jobs.SCHEDULER</c>, which the job's next success ends, and
+    /// whether an overdue trigger that no instance declares does. The default is <c>true</c>. With users, the program
+    /// needs the right to write <c>/sampan/alarms/jobs.SCHEDULER/</c>.
     /// </summary>
     public bool RaiseAlarms { get; set; } = true;
 

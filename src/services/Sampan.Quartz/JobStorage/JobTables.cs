@@ -56,8 +56,10 @@ internal sealed class JobTables(JobPaths paths)
     /// Whether a trigger belongs to a version of the application that does not run, and so must not fire. This is not
     /// stored as a pause, because an earlier version that returns would keep the pause.
     /// </summary>
-    public bool IsUndeclared(StoredTrigger trigger) =>
-        trigger.IsDeclared && Nodes.Count > 0 && !Nodes.Any(node => node.Declared?.Contains(trigger.Hash) == true);
+    public bool IsUndeclared(StoredTrigger trigger) => trigger.IsDeclared && Nodes.Count > 0 && !IsListed(trigger);
+
+    /// <summary>Whether a running instance declares a trigger.</summary>
+    public bool IsListed(StoredTrigger trigger) => Nodes.Any(node => node.Declared?.Contains(trigger.Hash) == true);
 
     /// <summary>The tenant for which a trigger starts its job.</summary>
     public Tenant? TenantOf(StoredTrigger trigger) => trigger.Tenant ?? Find(trigger.JobKey)?.Tenant;

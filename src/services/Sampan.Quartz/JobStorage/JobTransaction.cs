@@ -38,6 +38,9 @@ internal sealed class JobTransaction(JobTables tables, JobPaths paths, QuartzJso
     /// <summary>What the listeners of the scheduler are told after the changes are written.</summary>
     public List<Func<ISchedulerSignaler, ValueTask>> Notifications { get; } = [];
 
+    /// <summary>The triggers that the caller has scheduled, even if a stored one was kept instead.</summary>
+    public HashSet<TriggerKey> Scheduled { get; } = [];
+
     /// <summary>The jobs that run.</summary>
     public IEnumerable<StoredFiring> Firings => tables.Firings.Where(firing => !_changes.ContainsKey(firing.Path))
         .Concat(_changes.Values.OfType<StoredFiring>());
@@ -72,13 +75,18 @@ internal sealed class JobTransaction(JobTables tables, JobPaths paths, QuartzJso
         tables.FiringsOf(job).Any(firing => !_changes.ContainsKey(firing.Path))
         || _changes.Values.OfType<StoredFiring>().Any(firing => firing.JobKey.Equals(job));
 
-    /// <summary>Writes a document. A trigger keeps its declaration.</summary>
+    /// <summary>Writes a document. A trigger keeps its declaration and its marks.</summary>
     public void Put(StoredDocument document)
     {
         if (document is StoredTrigger trigger)
         {
             var before = _changes.GetValueOrDefault(trigger.Path, tables.Find(trigger.Path)) as StoredTrigger;
             var kept = trigger.DeclaredAs(before?.Declaration);
+            if (before is { IsTakenOver: true })
+            {
+                kept = kept.AsTakenOver();
+            }
+
             PutNew(tables.Find(trigger.Path) is StoredTrigger { IsDeclared: true } ? kept.AsDeclared() : kept);
         }
         else
@@ -87,10 +95,7 @@ internal sealed class JobTransaction(JobTables tables, JobPaths paths, QuartzJso
         }
     }
 
-    /// <summary>
-    /// Writes a trigger with a new schedule. It does not count as declared until a node that declares it marks it
-    /// again, because the application can have moved it from <c>AddQuartz</c> to other code.
-    /// </summary>
+    /// <summary>Writes a trigger without the declaration and the marks of the stored one.</summary>
     public void PutNew(StoredTrigger trigger) => _changes[trigger.Path] = trigger;
 
     /// <summary>Deletes a document.</summary>

@@ -37,7 +37,10 @@ internal sealed class StoredTrigger : OwnedDocument
         Overlap = trigger.Text("OverlapPolicy") is { } overlap ? Enum.Parse<OverlapPolicy>(overlap) : default;
         StartsAfterEnd = trigger.Flag("MeasureIntervalFromCompletion");
         Tenant = TenantStamps.Read(trigger, "JobDataMap");
-        IsDeclared = root.Flag("declared");
+        IsTakenOver = root.Flag("takenOver");
+
+        // Version 0.4 also marks a trigger that is taken over.
+        IsDeclared = root.Flag("declared") && !IsTakenOver;
         Declaration = root.TryGetProperty("declaration", out var declared) ? TriggerDeclaration.Read(declared) : null;
         if (!Enum.IsDefined(Status) || !Enum.IsDefined(Overlap))
         {
@@ -58,6 +61,9 @@ internal sealed class StoredTrigger : OwnedDocument
 
     /// <summary>Whether an instance has declared it in <c>AddQuartz</c>.</summary>
     public bool IsDeclared { get; }
+
+    /// <summary>Whether an instance that does not declare it has scheduled it at run time.</summary>
+    public bool IsTakenOver { get; }
 
     /// <summary>How <c>AddQuartz</c> has declared it; null if other code or an earlier release has stored it.</summary>
     public TriggerDeclaration? Declaration { get; }
@@ -134,8 +140,12 @@ internal sealed class StoredTrigger : OwnedDocument
             writer.WriteRawValue(TriggerText());
         }));
 
-    /// <summary>The same trigger with <see cref="IsDeclared"/>.</summary>
-    public StoredTrigger AsDeclared() => IsDeclared ? this : Append(writer => writer.WriteBoolean("declared", true));
+    /// <summary>The same trigger with <see cref="IsDeclared"/>, unless it is taken over.</summary>
+    public StoredTrigger AsDeclared() =>
+        IsDeclared || IsTakenOver ? this : Append(writer => writer.WriteBoolean("declared", true));
+
+    /// <summary>The same trigger with <see cref="IsTakenOver"/>.</summary>
+    public StoredTrigger AsTakenOver() => IsTakenOver ? this : Append(writer => writer.WriteBoolean("takenOver", true));
 
     /// <summary>The same trigger with a <see cref="Declaration"/>, unless it has one.</summary>
     public StoredTrigger DeclaredAs(TriggerDeclaration? declaration)

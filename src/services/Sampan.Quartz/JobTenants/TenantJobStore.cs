@@ -122,7 +122,12 @@ internal sealed partial class TenantJobStore : DelegatingJobStore, IDisposable
     public override async ValueTask<IOperableTrigger?> GetTrigger(
         TriggerKey triggerKey, CancellationToken cancellationToken = default)
     {
-        _scheduler.Start.MaybeDeclare(triggerKey);
+        if (_scheduler.Start.MaybeDeclare(triggerKey) && await _store.ReadAsync(
+            tables => tables.Find(triggerKey) is { IsTakenOver: true }, cancellationToken).ConfigureAwait(false))
+        {
+            await _store.TakeBackAsync(triggerKey, cancellationToken).ConfigureAwait(false);
+        }
+
         return (await GetTriggers([triggerKey], cancellationToken).ConfigureAwait(false)).FirstOrDefault();
     }
 

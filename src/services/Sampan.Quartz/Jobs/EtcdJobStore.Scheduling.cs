@@ -228,6 +228,10 @@ internal sealed partial class EtcdJobStore
     public ValueTask<bool> DeleteCalendar(string calendarName, CancellationToken cancellationToken = default) =>
         ChangeAsync(jobs => SchedulePlans.DeleteCalendar(jobs, calendarName), cancellationToken);
 
+    /// <inheritdoc cref="Declarations.TakeBack"/>
+    public ValueTask<bool> TakeBackAsync(TriggerKey key, CancellationToken cancellation) =>
+        ChangeAsync(jobs => Declarations.TakeBack(jobs, key), cancellation);
+
     private bool Replace(JobTransaction jobs, TriggerKey key, IOperableTrigger trigger)
     {
         if (jobs.Find(key) is not { } stored)

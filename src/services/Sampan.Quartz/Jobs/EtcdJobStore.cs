@@ -54,7 +54,8 @@ internal sealed partial class EtcdJobStore : IJobStore, IDisposable
         _history = new JobHistory(connection, _jobs, scheduler.Time, logger);
         var alarms = options.RaiseAlarms ? new JobAlarms(connection, scheduler.Start, logger) : null;
         _reports = new RunReports(_jobs, _history, alarms, connection.Meter);
-        _node = new JobNode(_jobs, session, _running, _reports, _time, scheduler);
+        var held = new HeldTriggers(alarms, options.MisfireThreshold, _time);
+        _node = new JobNode(_jobs, session, _running, _reports, held, _time, scheduler);
         _misfires = new Misfires(options.MisfireThreshold, _time);
         _shares = new TriggerShares(options.TakeOverDelay);
         _plans = new FiringPlans(
@@ -250,7 +251,8 @@ internal sealed partial class EtcdJobStore : IJobStore, IDisposable
             await ReadAsync(tables => tables, end.Token).ConfigureAwait(false);
             try
             {
-                return await ChangeAsync(change, isVerified: true, end.Token).ConfigureAwait(false);
+                return await ChangeAsync(jobs => _node.Declarations.Plan(jobs, change), isVerified: true, end.Token)
+                    .ConfigureAwait(false);
             }
             catch (JobPersistenceException exception)
                 when (JobEndings.IsTemporary(exception) && !_scheduler.Start.IsComplete)

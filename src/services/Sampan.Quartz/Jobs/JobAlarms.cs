@@ -88,6 +88,27 @@ internal sealed class JobAlarms(EtcdConnection cluster, SchedulerStart start, IL
         }
     }
 
+    /// <summary>Sets the item for triggers that no instance declares, or ends it if there is no text.</summary>
+    /// <exception cref="EtcdException">The cluster did not answer.</exception>
+    public async Task SetUndeclaredAsync(string? text, CancellationToken cancellation)
+    {
+        // The item of a job always has a dot.
+        var name = NameOf(start.StoredName);
+        var key = $"{new AlarmKeys(cluster.Root).ItemsOf(name)}undeclared";
+        try
+        {
+            await _alarms.ChangeAsync(key, text, cancellation).ConfigureAwait(false);
+        }
+        catch (EtcdException denial) when (denial.Code is StatusCode.PermissionDenied && text is null)
+        {
+            // A user who cannot raise the alarm has none to end.
+        }
+        catch (EtcdException exception) when (!exception.IsRetryable)
+        {
+            Log.AlarmFailed(logger, name, exception.Message);
+        }
+    }
+
     // Names of schedulers can have characters that names of alarms cannot.
     private static string NameOf(string scheduler) => AlarmKeys.NameOf($"jobs.{scheduler}");
 

@@ -14,6 +14,7 @@ internal sealed class JobNode(
     EtcdSharedSession sessions,
     RunningJobs running,
     RunReports reports,
+    HeldTriggers held,
     TimeProvider time,
     SchedulerServices scheduler)
 {
@@ -150,10 +151,10 @@ internal sealed class JobNode(
             {
                 await JoinAsync(stop).ConfigureAwait(false);
                 await RecoverAsync(stop).ConfigureAwait(false);
-                jobs.Read(Declarations.LogUndeclared);
+                var limit = await ReportHeldAsync(stop).ConfigureAwait(false);
                 SetFailure(null);
                 delay.Reset();
-                await _work.WaitAsync(stop).ConfigureAwait(false);
+                await _work.WaitAsync(limit, stop).ConfigureAwait(false);
             }
             catch (EtcdException exception)
             {
@@ -242,6 +243,14 @@ internal sealed class JobNode(
                 isVerified: false,
                 cancellation).ConfigureAwait(false);
         }
+    }
+
+    // Returns when to look again. An instance that has not joined with its declarations cannot judge the triggers.
+    private async Task<TimeSpan> ReportHeldAsync(CancellationToken stop)
+    {
+        var hasJoined = Lease != 0 && Declarations.Own is not null;
+        var triggers = jobs.Read(Declarations.FindHeld);
+        return hasJoined ? await held.ReportAsync(triggers, stop).ConfigureAwait(false) : Timeout.InfiniteTimeSpan;
     }
 
     private StoredNode CreateRecord(long lease, string instance, bool isStandby) =>

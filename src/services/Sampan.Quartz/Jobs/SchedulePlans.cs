@@ -50,6 +50,7 @@ internal static class SchedulePlans
         }
 
         pause ??= PausePlans.PauseOf(jobs, trigger.Key, trigger.JobKey);
+        jobs.Scheduled.Add(trigger.Key);
         jobs.PutNew(StoredTrigger.Create(
             jobs.Paths.Of(trigger.Key),
             trigger,
@@ -68,6 +69,7 @@ internal static class SchedulePlans
         if (existing?.Next is { } next && (onConflict == TriggerConflict.Keep
             || (onConflict == TriggerConflict.KeepEarlier && next <= trigger.NextFireTimeUtc)))
         {
+            jobs.Scheduled.Add(trigger.Key);
             return new ScheduleTriggerResult(next, ScheduleOutcome.Kept);
         }
 

@@ -79,6 +79,15 @@ internal sealed class SchedulerStart : ISchedulerPlugin
         }
     }
 
+    /// <summary>Whether a trigger is one of <c>AddQuartz</c>, as far as they are known.</summary>
+    public bool Declares(TriggerKey trigger)
+    {
+        lock (_gate)
+        {
+            return _triggers.Contains(trigger);
+        }
+    }
+
     /// <summary>Quartz calls this before it stores the jobs of the program.</summary>
     public ValueTask Initialize(
         string pluginName, IScheduler scheduler, CancellationToken cancellationToken = default)
