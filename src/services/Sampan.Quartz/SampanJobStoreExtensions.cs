@@ -9,6 +9,7 @@ using Quartz.Extensibility;
 using Quartz.Serialization.SystemTextJson;
 using Sampan.Claims;
 using Sampan.Connections;
+using Sampan.Earlier;
 using Sampan.Jobs;
 using Sampan.JobStorage;
 using Sampan.JobTenants;
@@ -99,10 +100,18 @@ public static class SampanJobStoreExtensions
                 && name is not (null or "" or QuartzSchedulerOptions.DefaultInstanceName))
             {
                 scheduler.InstanceName = name;
-                start.IsNamedByDefault = true;
+                start.NamedBy = new SchedulerHost(
+                    provider.GetService<IHostEnvironment>()?.ApplicationName,
+                    IsService: NameScopes.Of(provider).Service is not null,
+                    IsStartedByHost(quartz.Services, provider));
             }
         });
     }
+
+    // The hosted services cannot be resolved here, because they can depend on the scheduler.
+    private static bool IsStartedByHost(IServiceCollection services, IServiceProvider provider) =>
+        services.Any(service => service.ImplementationType?.IsAssignableTo(typeof(QuartzHostedService)) == true)
+        && provider.GetRequiredService<IOptionsMonitor<QuartzHostedServiceOptions>>().CurrentValue.AutoStart;
 
     // The role of a service always allows the scheduler with the default name.
     private static void DeclareName(IQuartzBuilder quartz, SchedulerStart start)
@@ -111,7 +120,7 @@ public static class SampanJobStoreExtensions
         quartz.Services.AddOptions<DeclaredNames>().Configure<IOptionsMonitor<QuartzSchedulerOptions>>((names, all) =>
         {
             var name = all.Get(key).InstanceName;
-            if (!start.IsNamedByDefault)
+            if (start.NamedBy is null)
             {
                 names.All.Add(new DeclaredName(DeclaredName.Scheduler, name));
             }

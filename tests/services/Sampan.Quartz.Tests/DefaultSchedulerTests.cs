@@ -1,4 +1,6 @@
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.DependencyInjection.Extensions;
+using Microsoft.Extensions.Hosting;
 using Quartz;
 using Sampan.Jobs;
 using Sampan.TestClusters;
@@ -96,19 +98,96 @@ public sealed class DefaultSchedulerTests(SharedStores stores)
         Assert.Equal([$"{Earlier} DEFAULT.cleanup", "orders DEFAULT.cleanup"], await ListAsync(orders));
     }
 
+    [Theory]
+    [InlineData("billing")]
+    [InlineData("invoices")]
+    public async Task A_service_keeps_its_jobs_when_it_states_its_default_name(string laterService)
+    {
+        await (await CreateAsync("billing", stated: Earlier)).DisposeAsync();
+        await (await CreateAsync("billing")).DisposeAsync();
+
+        await using var stated = await CreateAsync(laterService, stated: "billing");
+
+        Assert.Equal([$"{Earlier} DEFAULT.cleanup"], await ListAsync(stated));
+    }
+
+    [Fact]
+    public async Task A_stated_name_with_two_schedules_is_refused_only_for_the_service_that_has_both()
+    {
+        var cluster = await stores.GetAsync(ServerKind.Sampan);
+        await (await CreateAsync("billing", stated: Earlier)).DisposeAsync();
+        await (await CreateAsync("billing")).DisposeAsync();
+        await cluster.PutAsync($"{_root}/jobs/billing/nodes/7f", """{"instance":"a","application":"orders"}""");
+
+        await using var orders = await CreateAsync("orders", stated: "billing");
+
+        Assert.Equal([$"{Earlier} DEFAULT.cleanup", "billing DEFAULT.cleanup"], await ListAsync(orders));
+        var refusal = await Assert.ThrowsAnyAsync<SchedulerException>(() => CreateAsync("billing", stated: "billing"));
+        Assert.Contains("it has one schedule under its own name", $"{refusal}", StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_scheduler_that_the_host_does_not_start_begins_no_schedule_by_default(bool hasHostedService)
+    {
+        var refusal = await Assert.ThrowsAnyAsync<SchedulerException>(() => CreateAsync("api", configure: OnlyEnqueue));
+
+        Assert.Contains("set the same InstanceName in both", $"{refusal}", StringComparison.Ordinal);
+        await (await CreateAsync("worker")).DisposeAsync();
+        await (await CreateAsync("worker", configure: OnlyEnqueue)).DisposeAsync();
+        await using var api = await CreateAsync("api", stated: "worker", configure: OnlyEnqueue);
+        Assert.Equal(["worker DEFAULT.cleanup"], await ListAsync(api));
+
+        void OnlyEnqueue(IServiceCollection services) => _ = hasHostedService
+            ? services.AddQuartzHostedService(options => options.AutoStart = false)
+            : services.RemoveAll<IHostedService>();
+    }
+
+    [Fact]
+    public async Task An_application_that_becomes_a_service_must_say_what_happens_to_its_jobs()
+    {
+        await using var before = await CreateAsync(service: null);
+        var former = before.Scheduler.SchedulerName;
+
+        var refusal = await Assert.ThrowsAnyAsync<SchedulerException>(() => CreateAsync("billing"));
+
+        Assert.Contains($"Set InstanceName to \"{former}\" to keep them", $"{refusal}", StringComparison.Ordinal);
+        await using var billing = await CreateAsync("billing", stated: former);
+        Assert.Equal([$"{former} DEFAULT.cleanup"], await ListAsync(billing));
+    }
+
+    [Fact]
+    public async Task One_application_runs_as_two_services_even_if_one_has_the_name_of_the_host()
+    {
+        await using var first = await CreateAsync("first");
+        var host = first.Services.GetRequiredService<IHostEnvironment>().ApplicationName;
+        await using var named = await CreateAsync(host);
+
+        await using var second = await CreateAsync("second");
+
+        Assert.Equal(3, (await ListAsync(second)).Count());
+    }
+
     private static JobEditor EditorOf(JobProgram program) =>
         new(program.Services.GetRequiredService<EtcdConnection>(), TimeProvider.System);
 
     private static async Task<IEnumerable<string>> ListAsync(JobProgram program) =>
         (await EditorOf(program).ReadAsync(default)).Select(job => $"{job.Scheduler} {job.Trigger}");
 
-    private async Task<JobProgram> CreateAsync(string service, string? stated = null, Link? link = null) =>
+    private async Task<JobProgram> CreateAsync(
+        string? service, string? stated = null, Link? link = null, Action<IServiceCollection>? configure = null) =>
         await JobProgram.CreateAsync(
             link?.Address ?? $"{(await stores.GetAsync(ServerKind.Sampan)).Addresses[0]}",
             stated,
             quartz =>
             {
-                quartz.Services.AddSingleton(new ServiceName(service));
+                if (service is not null)
+                {
+                    quartz.Services.AddSingleton(new ServiceName(service));
+                }
+
+                configure?.Invoke(quartz.Services);
                 quartz.ScheduleJob<ProbeJob>(
                     trigger => trigger.WithIdentity(_cleanup).StartAt(_later), job => job.WithIdentity("cleanup"));
             },

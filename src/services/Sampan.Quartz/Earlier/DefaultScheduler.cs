@@ -7,8 +7,9 @@ using static Sampan.Earlier.DefaultSchedulerRules;
 namespace Sampan.Earlier;
 
 /// <summary>
-/// Finds the keys of a scheduler that has the name of its service by default. Up to version 0.4, all such schedulers
-/// had Quartz's default name. A service whose jobs are there stays there: instances of 0.4 would not see moved jobs.
+/// Finds the keys of a scheduler that has the name of a service. Up to version 0.4, all schedulers without a stated
+/// name had Quartz's default name. A service whose jobs are there stays there, also when it states its name later:
+/// instances of 0.4 would not see moved jobs.
 /// </summary>
 internal sealed class DefaultScheduler(EtcdConnection cluster, string service, QuartzJson json)
 {
@@ -20,7 +21,7 @@ internal sealed class DefaultScheduler(EtcdConnection cluster, string service, Q
     /// <summary>Returns the keys, and records the choice for all later starts.</summary>
     /// <exception cref="EtcdException">The cluster refused the request or did not answer.</exception>
     /// <exception cref="JobPersistenceException">The application must state the name.</exception>
-    public async Task<JobPaths> FindAsync(CancellationToken cancellation)
+    public async Task<JobPaths> FindAsync(SchedulerHost host, CancellationToken cancellation)
     {
         while (true)
         {
@@ -29,13 +30,25 @@ internal sealed class DefaultScheduler(EtcdConnection cluster, string service, Q
             var (ownUse, earlierUse) = await FindUsesAsync(own, earlier, cancellation).ConfigureAwait(false);
             var other = earlier?.Applications.Append(earlier.Record?.Service)
                 .FirstOrDefault(name => name is not null && !IsService(name));
-            var paths = Choose(ownUse, earlierUse, hasOther: other is not null) switch
+            var choice = Choose(ownUse, earlierUse, hasOther: other is not null);
+            if (choice is Choice.Own)
+            {
+                var hasFormer = await HasFormerAsync(host, cancellation).ConfigureAwait(false);
+                choice = Confirm(ownUse, host.StartsScheduler, hasFormer);
+            }
+
+            var paths = choice switch
             {
                 Choice.Own => _own,
                 Choice.Earlier when earlier is not null => _earlier,
-                Choice.Earlier => throw Refusal(
-                    $"its jobs are stored under the name {EarlierName}, which its user may not read. Run "
-                    + $"`sampan grant {service} --scheduler {EarlierName}`."),
+                Choice.Earlier => throw Denial(service),
+                Choice.RefuseUnstarted => throw Refusal(
+                    "it has no stated name, and the host does not start it. If another application runs its jobs, "
+                    + $"set the same InstanceName in both: \"{EarlierName}\" if they had none in Sampan 0.4. If this "
+                    + $"application starts it, set InstanceName to \"{service}\", or call AddQuartzHostedService."),
+                Choice.RefuseRenamed => throw Refusal(
+                    $"its application has stored jobs under the name {host.Name}. Set InstanceName to "
+                    + $"\"{host.Name}\" to keep them, or to \"{service}\" for a new schedule."),
                 Choice.RefuseShared => throw Refusal(
                     $"it can have jobs in the scheduler {EarlierName}, which {PlainText.Name(other ?? "")} uses too. "
                     + $"Set InstanceName to \"{service}\" for a new schedule of its own, or to \"{EarlierName}\" to "
@@ -46,10 +59,37 @@ internal sealed class DefaultScheduler(EtcdConnection cluster, string service, Q
             };
 
             var isRecorded = ownUse is Use.Chosen || earlierUse is Use.Chosen;
-            if (isRecorded || await TryRecordAsync(paths, own, earlier, cancellation).ConfigureAwait(false))
+            if (isRecorded || await TryRecordAsync(paths, own, earlier, host, cancellation).ConfigureAwait(false))
             {
                 return paths;
             }
+        }
+    }
+
+    /// <summary>Returns the keys for an application that has stated the name.</summary>
+    /// <exception cref="EtcdException">The cluster refused the request or did not answer.</exception>
+    /// <exception cref="JobPersistenceException">The name has two schedules, or one that is denied.</exception>
+    public async Task<JobPaths> FindStatedAsync(string? application, CancellationToken cancellation)
+    {
+        var own = await ReadSideAsync(_own, cancellation).ConfigureAwait(false);
+        if (own is null || service is EarlierName)
+        {
+            return _own;
+        }
+
+        var isEarlierChosen = own.Record?.Scheduler is EarlierName;
+        var isUsed = isEarlierChosen && await IsUsedAsync(_own, own, cancellation).ConfigureAwait(false);
+        switch (ChooseStated(isEarlierChosen, isUsed, IsService(application)))
+        {
+            case Choice.Own:
+                return _own;
+            case Choice.Earlier:
+                var earlier = await ReadSideAsync(_earlier, cancellation).ConfigureAwait(false);
+                return earlier is null ? throw Denial(application ?? service) : _earlier;
+            default:
+                throw Refusal(
+                    $"it has one schedule under its own name, and one under {EarlierName}. Set InstanceName to "
+                    + $"\"{EarlierName}\" to use the latter, or delete the key {_own.OfChoice} to use the former.");
         }
     }
 
@@ -57,8 +97,26 @@ internal sealed class DefaultScheduler(EtcdConnection cluster, string service, Q
     private static Record? Parse(EtcdKeyValue? key) => key is null ? null : RecordReader.ReadDocument(key, () =>
     {
         using var document = JsonDocument.Parse(key.Value);
-        return new Record(document.RootElement.Text("service"), document.RootElement.Text("scheduler"));
+        var root = document.RootElement;
+        return new Record(root.Text("service"), root.Text("scheduler"), root.Flag("host"));
     });
+
+    // An application has the name of its host until it becomes a service.
+    private async Task<bool> HasFormerAsync(SchedulerHost host, CancellationToken cancellation)
+    {
+        if (string.IsNullOrEmpty(host.Name) || IsService(host.Name))
+        {
+            return false;
+        }
+
+        var paths = new JobPaths(cluster.Root, host.Name);
+        return await ReadSideAsync(paths, cancellation).ConfigureAwait(false) is { Record.IsOfHost: true } former
+            && await IsUsedAsync(paths, former, cancellation).ConfigureAwait(false);
+    }
+
+    private async Task<bool> IsUsedAsync(JobPaths paths, Side side, CancellationToken cancellation) =>
+        side.Applications.Count > 0
+        || (await ReadAsync(paths, JobPaths.Jobs, cancellation).ConfigureAwait(false)).All<StoredJob>().Any();
 
     private async Task<(Use Own, Use Earlier)> FindUsesAsync(Side? own, Side? earlier, CancellationToken cancellation)
     {
@@ -127,7 +185,8 @@ internal sealed class DefaultScheduler(EtcdConnection cluster, string service, Q
     }
 
     // The key under the own name makes all instances of a service agree. The other key keeps a second service out.
-    private async Task<bool> TryRecordAsync(JobPaths chosen, Side? own, Side? earlier, CancellationToken cancellation)
+    private async Task<bool> TryRecordAsync(
+        JobPaths chosen, Side? own, Side? earlier, SchedulerHost host, CancellationToken cancellation)
     {
         if (own is null && earlier is null)
         {
@@ -137,7 +196,7 @@ internal sealed class DefaultScheduler(EtcdConnection cluster, string service, Q
         // Readers of the history take the value for an empty page.
         var value = $$"""
             {"format":1,"runs":[],"service":"{{JsonEncodedText.Encode(service)}}",
-            "scheduler":"{{JsonEncodedText.Encode(chosen.Scheduler)}}"}
+            "scheduler":"{{JsonEncodedText.Encode(chosen.Scheduler)}}","host":{{(host.IsService ? "false" : "true")}}}
             """;
         var change = new EtcdTransaction();
         if (own is not null)
@@ -155,10 +214,14 @@ internal sealed class DefaultScheduler(EtcdConnection cluster, string service, Q
 
     private bool IsService(string? name) => string.Equals(name, service, StringComparison.Ordinal);
 
+    private JobPersistenceException Denial(string user) => Refusal(
+        $"its jobs are stored under the name {EarlierName}, which its user may not read. Run "
+        + $"`sampan grant {user} --scheduler {EarlierName}`.");
+
     private JobPersistenceException Refusal(string reason) =>
         new($"The scheduler of {service} cannot start: {reason}");
 
-    private sealed record Record(string? Service, string? Scheduler);
+    private sealed record Record(string? Service, string? Scheduler, bool IsOfHost);
 
     private sealed record Side(List<string?> Applications, Record? Record, long Revision);
 }

@@ -1,6 +1,6 @@
 namespace Sampan.Earlier;
 
-/// <summary>Decides under which name a service stores a scheduler that the application has not named.</summary>
+/// <summary>Decides under which name a service stores its scheduler.</summary>
 internal static class DefaultSchedulerRules
 {
     /// <summary>What a service has under one of the two names.</summary>
@@ -36,6 +36,12 @@ internal static class DefaultSchedulerRules
 
         /// <summary>The start fails, because the service's triggers would fire under both names.</summary>
         RefuseBoth,
+
+        /// <summary>The start fails, because no instance may ever run the jobs of a new schedule.</summary>
+        RefuseUnstarted,
+
+        /// <summary>The start fails, because the application would leave the jobs of its former name behind.</summary>
+        RefuseRenamed,
     }
 
     /// <summary>Returns the name to use.</summary>
@@ -62,5 +68,44 @@ internal static class DefaultSchedulerRules
         }
 
         return Choice.Own;
+    }
+
+    /// <summary>Returns whether a service may use its own name, after <see cref="Choose"/> has chosen it.</summary>
+    /// <param name="own">What the service has under its own name.</param>
+    /// <param name="isStartedByHost">Whether the host starts the scheduler.</param>
+    /// <param name="hasFormer">Whether the application has jobs under the name of its host.</param>
+    public static Choice Confirm(Use own, bool isStartedByHost, bool hasFormer)
+    {
+        if (own is not Use.None)
+        {
+            return Choice.Own;
+        }
+
+        if (hasFormer)
+        {
+            return Choice.RefuseRenamed;
+        }
+
+        return isStartedByHost ? Choice.Own : Choice.RefuseUnstarted;
+    }
+
+    /// <summary>Returns where a scheduler with a stated name is stored.</summary>
+    /// <param name="isEarlierChosen">Whether the service with that name has chosen Quartz's default name.</param>
+    /// <param name="isUsed">Whether the stated name has jobs or instances of its own.</param>
+    /// <param name="isThatService">Whether the application is the service with that name.</param>
+    public static Choice ChooseStated(bool isEarlierChosen, bool isUsed, bool isThatService)
+    {
+        if (!isEarlierChosen)
+        {
+            return Choice.Own;
+        }
+
+        if (!isUsed)
+        {
+            return Choice.Earlier;
+        }
+
+        // Another application can have stated this name long before the service got it by default.
+        return isThatService ? Choice.RefuseBoth : Choice.Own;
     }
 }

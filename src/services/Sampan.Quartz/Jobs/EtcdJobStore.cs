@@ -173,12 +173,10 @@ internal sealed partial class EtcdJobStore : IJobStore, IDisposable
     // Finds the keys of the scheduler, and checks that they can be read.
     private async Task OpenAsync(CancellationToken cancellation)
     {
-        if (_scheduler.Start.IsNamedByDefault)
-        {
-            var scheduler = new DefaultScheduler(_connection, _scheduler.Name, _scheduler.Json);
-            _jobs.Use(await scheduler.FindAsync(cancellation).ConfigureAwait(false));
-        }
-
+        var scheduler = new DefaultScheduler(_connection, _scheduler.Name, _scheduler.Json);
+        _jobs.Use(_scheduler.Start.NamedBy is { } host
+            ? await scheduler.FindAsync(host, cancellation).ConfigureAwait(false)
+            : await scheduler.FindStatedAsync(_scheduler.Application, cancellation).ConfigureAwait(false));
         _scheduler.Start.StoredName = _jobs.Paths.Scheduler;
         await _connection.ReadAsync(EtcdRange.Key(_jobs.Paths.Prefix), cancellation).ConfigureAwait(false);
     }

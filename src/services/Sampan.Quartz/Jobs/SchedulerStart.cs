@@ -1,5 +1,6 @@
 using Quartz;
 using Quartz.Extensibility;
+using Sampan.Earlier;
 
 namespace Sampan.Jobs;
 
@@ -25,8 +26,8 @@ internal sealed class SchedulerStart : ISchedulerPlugin
     private bool _isComplete;
     private string? _failure;
 
-    /// <summary>Whether the scheduler has the name of its service because the application has stated none.</summary>
-    public bool IsNamedByDefault { get; set; }
+    /// <summary>The host that has named the scheduler; null if the application has stated the name.</summary>
+    public SchedulerHost? NamedBy { get; set; }
 
     /// <summary>The name under which the cluster stores the scheduler. It is set before any job starts.</summary>
     public string StoredName { get; set; } = string.Empty;
