@@ -65,6 +65,7 @@ internal sealed class RootAlarms : IAsyncDisposable
             [
                 .. createChecks(), _services, new SagaChecks(_keys, Store.ReadViewAsync, _time),
                 new ConfigurationChecks(_keys, Store.ReadViewAsync, _time),
+                new JobChecks(_keys, Store.ReadViewAsync, _time),
             ],
             term.Ended));
     }
