@@ -54,6 +54,7 @@ tls:
 users:
   enabled: true
   # The user of each service, with its options for `sampan grant`, such as `orders: [--send=payments]`.
+  # For a second environment: `orders-staging: [--service=orders, --root=/staging, --topic-prefix=staging-]`.
   # The chart only adds users and permissions. To remove them, use etcdctl.
   services: {}
   # Or a secret that has the password of each user, with the user's name as its key. Members apply its changes,

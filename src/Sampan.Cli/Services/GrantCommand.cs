@@ -16,7 +16,7 @@ internal static class GrantCommand
     public static Command Create()
     {
         var connection = ConnectionOptions.ForServices();
-        var service = new Argument<string>("SERVICE") { Description = "The name of the service and of its role." };
+        var service = new Argument<string>("SERVICE") { Description = "The name of the service." };
         var user = new Option<string?>("--to") { Description = "The user; by default SERVICE.", HelpName = "user" };
         var sent = Many("--send", "topic", "A topic that the service sends to.");
         var handled = Many("--handle", "topic[:group]", "A topic that the service has a handler for.");
@@ -36,12 +36,15 @@ internal static class GrantCommand
             and `shared`, its cache and scheduler, and the locks whose names begin with SERVICE/.
             At its start, the service also gets the sagas, schedulers and leader services that
             it declares, if they are new.
+            With --root or --topic-prefix, the role has a name for that environment. Give each
+            environment its own user, with --to.
             Create the user first, with `etcdctl user add`. The command only adds permissions,
             so you can run it again. It needs the role root.
 
             Examples:
               sampan grant orders
               sampan grant wallet --send payments --handle payments --tenants crm
+              sampan grant orders --root /staging --topic-prefix staging- --to orders-staging
             """)
         {
             service, user, sent, handled, keys, maps, documents, sagas, schedulers, locks, prefix,
@@ -52,6 +55,7 @@ internal static class GrantCommand
             cluster.Connection,
             new ServiceRights(parsed.GetRequiredValue(service), cluster.Connection.Root)
             {
+                User = parsed.GetValue(user) ?? parsed.GetRequiredValue(service),
                 Sent = parsed.GetValue(sent) ?? [],
                 Handled = parsed.GetValue(handled) ?? [],
                 Keys = parsed.GetValue(keys) ?? [],
@@ -62,7 +66,6 @@ internal static class GrantCommand
                 Locks = parsed.GetValue(locks) ?? [],
                 TopicPrefix = parsed.GetValue(prefix) ?? string.Empty,
             },
-            parsed.GetValue(user) ?? parsed.GetRequiredValue(service),
             cancellation)));
         return command;
     }
@@ -71,13 +74,10 @@ internal static class GrantCommand
         new(name) { Description = $"{description} Can be repeated.", HelpName = value };
 
     private static async Task<int> GrantAsync(
-        InvocationConfiguration console,
-        EtcdConnection cluster,
-        ServiceRights rights,
-        string user,
-        CancellationToken stop)
+        InvocationConfiguration console, EtcdConnection cluster, ServiceRights rights, CancellationToken stop)
     {
-        var role = rights.Service;
+        var user = rights.User;
+        var role = rights.Role;
         var users = await CallAsync("UserList", new AuthUserListRequest(), AuthUserListResponse.Parser);
         var mistake = rights.FindMistake() ?? (users.Users.Contains(user) ? null
             : $"There is no user {PlainText.Name(user)}. Create it with `etcdctl user add`, or give --to.");

@@ -42,7 +42,7 @@ internal sealed record EtcdServiceOptions
     public Func<ulong, Func<Task>, CancellationToken, Task> GuardRemovalAsync { get; init; } =
         (_, remove, _) => remove();
 
-    /// <summary>Throws a <see cref="Grpc.GrpcException"/> if authentication must not be enabled.</summary>
+    /// <summary>Runs before authentication is enabled. Throws a <see cref="Grpc.GrpcException"/> to refuse.</summary>
     public Func<CancellationToken, Task> GuardUsersAsync { get; init; } = _ => Task.CompletedTask;
 
     /// <summary>The further groups that this store hosts, whose members follow those of etcd's group.</summary>

@@ -1,6 +1,7 @@
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
+using Sampan.Claims;
 using Sampan.Io;
 
 namespace Sampan;
@@ -60,6 +61,7 @@ public static class EtcdClientServiceExtensions
             .AddSingleton(NameScopes.Read)
             .AddSingleton(provider => connect(
                 provider.GetService<ILoggerFactory>()?.CreateLogger("Sampan.EtcdClient") ?? NullLogger.Instance))
-            .AddSingleton(provider => share(provider.GetRequiredService<EtcdConnection>()));
+            .AddSingleton(provider => share(provider.GetRequiredService<EtcdConnection>()))
+            .AddHostedService(provider => new StartingClaims(provider.GetRequiredService<EtcdConnection>(), provider));
     }
 }

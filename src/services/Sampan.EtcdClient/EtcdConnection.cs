@@ -96,6 +96,9 @@ public sealed class EtcdConnection : IDisposable
     /// <summary>The certificates for members with https.</summary>
     internal SslClientAuthenticationOptions Tls { get; }
 
+    /// <summary>Whether the cluster has accepted a password, which it does only if it requires users.</summary>
+    internal bool IsLoggedIn => _login.HasToken;
+
     /// <summary>The endpoints of the cluster.</summary>
     internal EndpointList Endpoints => _endpoints;
 

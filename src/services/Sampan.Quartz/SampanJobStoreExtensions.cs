@@ -154,6 +154,7 @@ public static class SampanJobStoreExtensions
         {
             Name = name,
             Start = start,
+            Claims = new NameClaims(Require<EtcdConnection>(provider), NameScopes.Of(provider)),
             Signaler = provider.GetRequiredService<ISchedulerSignaler>(),
             Time = provider.GetRequiredService<TimeProvider>(),
             Json = new QuartzJson(

@@ -74,11 +74,47 @@ public sealed class ServiceRightsTests
     {
         var (role, name) = (RoleOf(_plain), DeclaredName.Parse(claim)!);
         var other = new AuthRole("other", ofOther is null ? [] : [Allow(ofOther)]);
+        var prefixes = name.PrefixesIn("/sampan");
 
-        var granted = ClaimRules.Grant(role, "/sampan", name, [role, other], hasKeys);
+        var granted = ClaimRules.Grant(ClaimOf(name), [role, other], hasKeys ? prefixes : [], isEnabled: true);
+        var earlier = ClaimRules.Grant(ClaimOf(name), [role, other], hasKeys ? prefixes : [], isEnabled: false);
 
-        Assert.Equal(isGranted ? name.PrefixesIn("/sampan").Select(Allow) : [], granted);
+        Assert.Equal(isGranted ? prefixes.Select(Allow) : [], granted);
+        Assert.Equal(name.Name is "pay" ? [] : prefixes.Select(Allow), earlier);
     }
+
+    [Theory]
+    [InlineData("/sampan/locks/invoices/", true)]
+    [InlineData("/sampan/locks/invoices:", false)]
+    public void Only_the_keys_that_a_role_may_not_write_prevent_a_grant(string stored, bool isGranted)
+    {
+        var role = RoleOf(_plain).With(Allow("/sampan/locks/invoices/"));
+
+        var granted = ClaimRules.Grant(ClaimOf(new(DeclaredName.Lock, "invoices")), [role], [stored], isEnabled: true);
+
+        Assert.Equal(isGranted ? [Allow("/sampan/locks/invoices:")] : [], granted);
+    }
+
+    [Theory]
+    [InlineData("pay", true)]
+    [InlineData("payroll", false)]
+    public void Only_the_roles_of_one_service_share_a_name_in_a_root(string service, bool isGranted)
+    {
+        var other = RoleOf(new(service, "/sampan") { TopicPrefix = "test-", Sagas = ["salary"] });
+
+        var granted = ClaimRules.Grant(
+            ClaimOf(new(DeclaredName.Saga, "salary")), [RoleOf(_plain), other], [], isEnabled: true);
+
+        Assert.Equal(isGranted, granted.Count > 0);
+    }
+
+    [Theory]
+    [InlineData("/sampan", "", "pay")]
+    [InlineData("/staging", "", "pay@/staging")]
+    [InlineData("/sampan", "staging-", "pay+staging-@/sampan")]
+    [InlineData("/staging", "staging-", "pay+staging-@/staging")]
+    public void Each_environment_has_its_own_role(string root, string prefix, string role) =>
+        Assert.Equal(role, (_plain with { Root = root, TopicPrefix = prefix }).Role);
 
     [Theory]
     [InlineData("config/payroll")]
@@ -89,14 +125,16 @@ public sealed class ServiceRightsTests
     [Fact]
     public void Claims_count_only_in_granted_roots_and_cannot_grow_a_role_forever()
     {
-        var role = RoleOf(_plain with { Root = "/staging", Keys = ["claims/pay/"] });
+        var role = RoleOf(_plain with { Root = "/staging", Keys = ["claims/pay/"], User = "a/b" });
         var full = new AuthRole("pay", [.. Enumerable.Range(0, ClaimRules.PermissionsMax).Select(i => Allow($"{i}/"))]);
 
-        Assert.Equal(["/staging"], ClaimRules.RootsOf(role));
-        Assert.Empty(ClaimRules.Grant(full, "/sampan", new(DeclaredName.Saga, "salary"), [full], hasKeys: false));
+        Assert.Equal([("/staging", "pay"), ("/staging", "@a%2Fb")], ClaimRules.ClaimantsOf(role));
+        Assert.Empty(ClaimRules.Grant(ClaimOf(new(DeclaredName.Saga, "salary")), [full], [], isEnabled: true));
     }
 
-    private static AuthRole RoleOf(ServiceRights rights) => new(rights.Service, [.. rights.ListMissing([])]);
+    private static Claim ClaimOf(DeclaredName name) => new("pay", "/sampan", "pay", name);
+
+    private static AuthRole RoleOf(ServiceRights rights) => new(rights.Role, [.. rights.ListMissing([])]);
 
     private static Permission Allow(string prefix) => new()
     {

@@ -55,11 +55,15 @@ public sealed class GrantTests : IDisposable
         // The user of newsletter may not even claim in the name of another service.
         using var other = new EtcdConnection(
             new() { Endpoints = [$"{store.Http.BaseAddress}"], UserName = "newsletter", Password = "pw" });
-        var names = new Claims.DeclaredNames { All = { new("saga", "salary"), new("lock", "newsletter") } };
-        using var claims = new Hosts.NameClaims(other, "payroll", names);
+        var claims = new Claims.NameClaims(other, new("/sampan", "test-", "payroll"));
+        Claims.DeclaredName[] names = [new("saga", "salary"), new("lock", "newsletter")];
         await Assert.ThrowsAsync<EtcdException>(() => other.ReadAsync(EtcdRange.Prefix("/sampan/sagas/"), default));
-        var refusal = await Assert.ThrowsAsync<EtcdException>(() => claims.StartingAsync(default));
-        Assert.EndsWith("run `sampan grant payroll --saga salary`.", refusal.Message, StringComparison.Ordinal);
+        var denied = await claims.FindDeniedAsync(names, default);
+        var refusal = await Assert.ThrowsAsync<EtcdException>(() => claims.RequireAsync(names, denied, default));
+        Assert.EndsWith(
+            "run `sampan grant payroll --saga salary --topic-prefix test- --to newsletter`.",
+            refusal.Message,
+            StringComparison.Ordinal);
 
         Task<ServiceProgram> StartAsync(string service, Action<WebApplicationBuilder> add) => ServiceProgram.StartAsync(
             $"{store.Http.BaseAddress}",

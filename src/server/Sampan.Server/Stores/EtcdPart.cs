@@ -35,11 +35,12 @@ internal sealed class EtcdPart : ServerPart, IRecordObserver, IDisposable
     public EtcdPart(MemberCore member, HostedGroup[] others, IRevisionObserver changes)
     {
         (_member, var time) = (member, member.Time);
+        Claims = new ClaimGrants(member, this);
         var options = Options = member.Services with
         {
             FindDiversion = isWrite => member.Host.Disk.FindDiversion(isWrite ? DiskState.Full : DiskState.Stopped),
             GuardRemovalAsync = (id, remove, ended) => member.Cluster.Removals.RunAsync(id, remove, ended),
-            GuardUsersAsync = ended => OpenPeerPort.RequireNoneAsync(member.Cluster.Survey, ended),
+            GuardUsersAsync = PrepareUsersAsync,
             FindProblem = () => member.KeysProblem,
             MoreGroups = [.. others.Select(group => group.Id)],
             GroupsWithAllMembers = [.. others.Where(group => group.CopiesMembers).Select(group => group.Id)],
@@ -86,6 +87,9 @@ internal sealed class EtcdPart : ServerPart, IRecordObserver, IDisposable
 
     /// <summary>Gets the changes of users and members, and refused passwords.</summary>
     public AuditLog Audit { get; }
+
+    /// <summary>Grants the names that applications claim.</summary>
+    public ClaimGrants Claims { get; }
 
     /// <summary>Ends expired leases.</summary>
     public LeaseExpiry Expiry { get; }
@@ -190,6 +194,19 @@ internal sealed class EtcdPart : ServerPart, IRecordObserver, IDisposable
         LeaderLossTimeout = 3 * options.ElectionTimeout,
         LeaseTtlMin = (long)Math.Ceiling(1.5 * options.ElectionTimeout.TotalSeconds),
     };
+
+    private async Task PrepareUsersAsync(CancellationToken cancellation)
+    {
+        await OpenPeerPort.RequireNoneAsync(_member.Cluster.Survey, cancellation).ConfigureAwait(false);
+        try
+        {
+            await Claims.GrantEarlierAsync(cancellation).ConfigureAwait(false);
+        }
+        catch (RaftException failure)
+        {
+            throw EtcdErrors.Of(failure);
+        }
+    }
 
     private async Task WatchAsync(StoreWatch watch, CancellationToken stopping)
     {

@@ -1,7 +1,6 @@
 using System.Text;
 using Google.Protobuf;
 using Sampan.Base;
-using Sampan.Claims;
 using Sampan.Etcd.Machine.Users;
 using Sampan.Protocol.Auth;
 using static Sampan.Protocol.Auth.Permission.Types.Type;
@@ -16,49 +15,60 @@ internal static class ClaimRules
 
     private const int NameLengthMax = 200;
 
-    /// <summary>Returns the roots in which <c>sampan grant</c> has made the role that of a service.</summary>
-    public static IEnumerable<string> RootsOf(AuthRole role)
+    /// <summary>Returns for whom a role may claim, in the roots in which it is the role of a service.</summary>
+    public static List<(string Root, string Claimant)> ClaimantsOf(AuthRole role)
     {
-        var suffix = DeclaredName.ClaimsOf(root: string.Empty, role.Name);
         var keys = role.Permissions.Where(one => one.PermType == Readwrite).Select(one => one.Key.ToStringUtf8())
             .ToList();
-        return keys.Where(key => key.EndsWith(suffix, StringComparison.Ordinal)).Select(key => key[..^suffix.Length])
-            .Where(root => keys.Contains($"{root}/services/{role.Name}/", StringComparer.Ordinal));
+        var found = new List<(string Root, string Claimant)>();
+        foreach (var key in keys)
+        {
+            if (key.Split('/') is [.. var root, "claims", var claimant, ""])
+            {
+                found.Add((string.Join('/', root), claimant));
+            }
+        }
+
+        var roots = found.Where(one => keys.Contains($"{one.Root}/services/{one.Claimant}/", StringComparer.Ordinal))
+            .Select(one => one.Root).ToList();
+        return found.FindAll(one => roots.Contains(one.Root, StringComparer.Ordinal));
     }
 
     /// <summary>Returns the permissions to grant; none if the role has them or does not get them.</summary>
-    /// <param name="role">The role that claims the name.</param>
-    /// <param name="root">The root of the service.</param>
-    /// <param name="name">The name.</param>
+    /// <param name="claim">The claim.</param>
     /// <param name="roles">All roles.</param>
-    /// <param name="hasKeys">
-    /// Whether the name has stored keys. They can belong to a service whose role allows all names.
+    /// <param name="stored">
+    /// The prefixes of the name that have keys. These can belong to a service whose role allows all names.
+    /// </param>
+    /// <param name="isEnabled">
+    /// Whether authentication is enabled. If not, the application uses the name already, possibly with others.
     /// </param>
     public static List<Permission> Grant(
-        AuthRole role, string root, DeclaredName name, IEnumerable<AuthRole> roles, bool hasKeys)
+        Claim claim, IReadOnlyList<AuthRole> roles, IReadOnlyList<string> stored, bool isEnabled)
     {
-        if (hasKeys || name.Name.Length > NameLengthMax || role.Permissions.Length >= PermissionsMax)
+        var role = roles.FirstOrDefault(one => string.Equals(one.Name, claim.Role, StringComparison.Ordinal));
+        if (role is null || claim.Name.Name.Length > NameLengthMax || role.Permissions.Length >= PermissionsMax)
         {
             return [];
         }
 
-        var wanted = Array.ConvertAll(name.PrefixesIn(root), RangeOf);
-        var folder = RangeOf(name.FolderIn(root));
-
-        // A role that allows all names of a kind, such as that of an operator, does not own any of them.
-        var owned = roles.Where(other => !string.Equals(other.Name, role.Name, StringComparison.Ordinal))
-            .SelectMany(other => other.RangesFor(Write)).Where(range => !Covers(range, folder));
-        if (owned.Any(range => Array.Exists(wanted, one => Overlap(range, one))))
+        // A former leader can have granted some of the prefixes, and the application has then written there.
+        var missing = Array.FindAll(
+            claim.Name.PrefixesIn(claim.Root),
+            prefix => !role.RangesFor(Write).Any(range => Covers(range, RangeOf(prefix))));
+        var isTaken = missing.Any(
+            prefix => stored.Contains(prefix, StringComparer.Ordinal) || IsOfAnother(RangeOf(prefix), claim, roles));
+        if (isEnabled && isTaken)
         {
             return [];
         }
 
         return
         [
-            .. wanted.Where(one => !role.RangesFor(Write).Any(range => Covers(range, one))).Select(one => new Permission
+            .. missing.Select(RangeOf).Select(range => new Permission
             {
-                Key = ByteString.CopyFrom(one.Start.Span),
-                RangeEnd = ByteString.CopyFrom(one.End.Span),
+                Key = ByteString.CopyFrom(range.Start.Span),
+                RangeEnd = ByteString.CopyFrom(range.End.Span),
                 PermType = Readwrite,
             }),
         ];
@@ -66,6 +76,15 @@ internal static class ClaimRules
 
     /// <summary>Returns the keys with a prefix.</summary>
     public static KeyRange RangeOf(string prefix) => KeyRange.Prefix(Encoding.UTF8.GetBytes(prefix));
+
+    // A role that allows all names of a kind, such as that of an operator, does not own any of them. Roles with the
+    // same claimant share their names, as those of one service with two topic prefixes in one root do.
+    private static bool IsOfAnother(KeyRange wanted, Claim claim, IReadOnlyList<AuthRole> roles)
+    {
+        var folder = RangeOf(claim.Name.FolderIn(claim.Root));
+        return roles.Where(role => role.RangesFor(Write).Any(range => Overlap(range, wanted) && !Covers(range, folder)))
+            .Any(role => !ClaimantsOf(role).Contains((claim.Root, claim.Claimant)));
+    }
 
     private static bool Overlap(KeyRange one, KeyRange other) =>
         one.IsBeforeEnd(other.Start.Span) && other.IsBeforeEnd(one.Start.Span);

@@ -39,6 +39,24 @@ internal sealed record ServiceRights(string Service, string Root)
     /// <summary>The beginning of the names of its topics and consumer groups.</summary>
     public string TopicPrefix { get; init; } = string.Empty;
 
+    /// <summary>The user that gets the role.</summary>
+    public string User { get; init; } = Service;
+
+    /// <summary>The name of the role. Each environment has its own, such as <c>orders+staging-@/staging</c>.</summary>
+    public string Role
+    {
+        get
+        {
+            if (Scope.IsDefaultEnvironment)
+            {
+                return Service;
+            }
+
+            // Neither a service nor a topic prefix can contain these separators.
+            return TopicPrefix.Length == 0 ? $"{Service}@{Root}" : $"{Service}+{TopicPrefix}@{Root}";
+        }
+    }
+
     private NameScope Scope => new(Root, TopicPrefix, Service);
 
     /// <summary>Returns why these rights cannot be granted, as a sentence; null if they can.</summary>
@@ -106,6 +124,7 @@ internal sealed record ServiceRights(string Service, string Root)
         string[] written =
         [
             $"{Root}/services/{Service}/", DeclaredName.ClaimsOf(Root, Service),
+            DeclaredName.ClaimsOf(Root, DeclaredName.ClaimantOf(User)),
             .. names.SelectMany(name => name.PrefixesIn(Root)),
             .. Locks.Append($"{Service}/").Select(name => $"{Root}/locks/{DeclaredName.Escape(name)}"),
             .. Keys.Append(Scope.CachePrefix).Select(prefix => $"/sampan/kv/{prefix}"),

@@ -17,7 +17,7 @@ internal static class UserFiles
     private static readonly string[] _options =
     [
         "--send", "--handle", "--keys", "--tenants", "--config", "--saga", "--scheduler", "--lock", "--topic-prefix",
-        "--root", "--to",
+        "--root", "--to", "--service",
     ];
 
     /// <summary>Returns the users. The user root is last, because its new password ends a login as root.</summary>
@@ -46,14 +46,13 @@ internal static class UserFiles
 
     /// <summary>Returns the rights of services, each for one of these users.</summary>
     /// <exception cref="InvalidDataException">A file is wrong or cannot be read.</exception>
-    internal static IReadOnlyList<(string User, ServiceRights Rights)> ReadGrants(
-        string folder, IEnumerable<string> users) =>
+    internal static IReadOnlyList<ServiceRights> ReadGrants(string folder, IEnumerable<string> users) =>
     [
         .. List(folder).Where(IsGrant).Select(
             name => ParseGrant(name, Access(() => TextFile.Read(Path.Join(folder, name), GrantBytesMax)), users)),
     ];
 
-    private static (string User, ServiceRights Rights) ParseGrant(string file, string text, IEnumerable<string> users)
+    private static ServiceRights ParseGrant(string file, string text, IEnumerable<string> users)
     {
         var given = new List<(string Option, string Value)>();
         var words = new Queue<string>(text.Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries));
@@ -70,11 +69,12 @@ internal static class UserFiles
                     + $"it must be one of {string.Join(", ", _options)}, with a value"));
         }
 
-        var service = file[..^GrantSuffix.Length];
+        var name = file[..^GrantSuffix.Length];
         var values = given.ToLookup(one => one.Option, one => one.Value, StringComparer.Ordinal);
-        var user = values["--to"].LastOrDefault(service);
+        var service = values["--service"].LastOrDefault(name);
         var rights = new ServiceRights(service, values["--root"].LastOrDefault(StoreRegistry.Root).TrimEnd('/'))
         {
+            User = values["--to"].LastOrDefault(name),
             Sent = [.. values["--send"]],
             Handled = [.. values["--handle"]],
             Keys = [.. values["--keys"]],
@@ -86,8 +86,8 @@ internal static class UserFiles
             TopicPrefix = values["--topic-prefix"].LastOrDefault(string.Empty),
         };
         return rights.FindMistake() is { } mistake ? throw Wrong(mistake)
-            : users.Contains(user, StringComparer.Ordinal) ? (user, rights)
-            : throw Wrong($"there is no password file {PlainText.Name(user)}");
+            : users.Contains(rights.User, StringComparer.Ordinal) ? rights
+            : throw Wrong($"there is no password file {PlainText.Name(rights.User)}");
 
         InvalidDataException Wrong(string reason) => new($"{PlainText.Name(file)}: {reason.TrimEnd('.')}");
     }

@@ -20,7 +20,7 @@ internal sealed class UsersPart(MemberCore member, EtcdPart etcd) : ServerPart, 
     private static readonly TimeSpan _interval = TimeSpan.FromSeconds(2);
 
     private IReadOnlyList<(string Name, string Password)> _passwords = [];
-    private IReadOnlyList<(string User, ServiceRights Rights)> _grants = [];
+    private IReadOnlyList<ServiceRights> _grants = [];
     private UserSetup? _setup;
     private string? _mistake;
 
@@ -79,11 +79,12 @@ internal sealed class UsersPart(MemberCore member, EtcdPart etcd) : ServerPart, 
             await _setup.SetPasswordAsync(name, password, stopping).ConfigureAwait(false);
         }
 
-        foreach (var (user, rights) in _grants)
+        foreach (var rights in _grants)
         {
-            await _setup.GrantAsync(user, rights.Service, rights.ListMissing, stopping).ConfigureAwait(false);
+            await _setup.GrantAsync(rights.User, rights.Role, rights.ListMissing, stopping).ConfigureAwait(false);
         }
 
+        await etcd.Claims.GrantEarlierAsync(stopping).ConfigureAwait(false);
         await _setup.EnableAsync(stopping).ConfigureAwait(false);
     }
 

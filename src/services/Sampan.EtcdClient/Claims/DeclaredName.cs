@@ -11,8 +11,11 @@ internal sealed record DeclaredName(string Kind, string Name)
     /// <summary>The kinds.</summary>
     public const string Saga = "saga", Scheduler = "scheduler", Lock = "lock";
 
-    /// <summary>Returns the beginning of the claims of a service.</summary>
-    public static string ClaimsOf(string root, string service) => $"{root}/claims/{service}/";
+    /// <summary>Returns the beginning of the claims of a service, or of <see cref="ClaimantOf"/>.</summary>
+    public static string ClaimsOf(string root, string claimant) => $"{root}/claims/{claimant}/";
+
+    /// <summary>Returns under which name an application claims that has a user, but is no service.</summary>
+    public static string ClaimantOf(string user) => $"@{Escape(user)}";
 
     /// <summary>Reads what follows <see cref="ClaimsOf"/> in a key; null if it is no claim.</summary>
     public static DeclaredName? Parse(string claim) =>
@@ -25,7 +28,7 @@ internal sealed record DeclaredName(string Kind, string Name)
         name.Replace("%", "%25", StringComparison.Ordinal).Replace("/", "%2F", StringComparison.Ordinal);
 
     /// <summary>Returns the key with which a service claims this name.</summary>
-    public string ClaimOf(string root, string service) => $"{ClaimsOf(root, service)}{Kind}/{Name}";
+    public string ClaimOf(string root, string claimant) => $"{ClaimsOf(root, claimant)}{Kind}/{Name}";
 
     /// <summary>Returns the beginning of the keys of all names of this kind.</summary>
     public string FolderIn(string root) => Kind switch

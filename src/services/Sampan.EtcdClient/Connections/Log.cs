@@ -25,4 +25,7 @@ internal static partial class Log
 
     [LoggerMessage(12006, LogLevel.Warning, "the previous certificates remain in use: {Problem}")]
     public static partial void CertificatesRefused(ILogger logger, string problem);
+
+    [LoggerMessage(12007, LogLevel.Critical, "the application stops: {Reason}")]
+    public static partial void ClaimRefused(ILogger logger, string reason);
 }

@@ -10,6 +10,18 @@ internal sealed class Login(string? userName, string? password)
     private readonly Lock _gate = new();
     private Metadata? _headers = userName is null ? [] : null;
 
+    /// <summary>Whether the last login has returned a token.</summary>
+    public bool HasToken
+    {
+        get
+        {
+            lock (_gate)
+            {
+                return _headers is { Count: > 0 };
+            }
+        }
+    }
+
     /// <summary>The metadata of a call, with the token of the user if there is one.</summary>
     public async ValueTask<Metadata> HeadersAsync(Endpoint endpoint, CancellationToken cancellation)
     {

@@ -1,5 +1,6 @@
 using Quartz;
 using Quartz.Extensibility;
+using Sampan.Claims;
 using Sampan.Connections;
 using Sampan.Earlier;
 using Sampan.JobHistories;
@@ -94,7 +95,7 @@ internal sealed partial class EtcdJobStore : IJobStore, IDisposable
         var isOpen = false;
         try
         {
-            await OpenAsync(cancellationToken).ConfigureAwait(false);
+            await ClaimAndOpenAsync(cancellationToken).ConfigureAwait(false);
             isOpen = true;
         }
         catch (EtcdException exception) when (exception.IsRetryable)
@@ -189,7 +190,7 @@ internal sealed partial class EtcdJobStore : IJobStore, IDisposable
             await delay.WaitAsync(stop).ConfigureAwait(false);
             try
             {
-                await OpenAsync(stop).ConfigureAwait(false);
+                await ClaimAndOpenAsync(stop).ConfigureAwait(false);
                 isOpen = true;
             }
             catch (EtcdException exception)
@@ -210,6 +211,28 @@ internal sealed partial class EtcdJobStore : IJobStore, IDisposable
                 _wakeUp.Update();
             },
             stop).ConfigureAwait(false);
+    }
+
+    // The choice of the keys depends on what the user may read. A role can also allow only the name of version 0.4.
+    private async Task ClaimAndOpenAsync(CancellationToken cancellation)
+    {
+        var own = new DeclaredName(DeclaredName.Scheduler, _scheduler.Name);
+        var isAllowed = await _scheduler.Claims.TryClaimAsync(own, cancellation).ConfigureAwait(false);
+        try
+        {
+            await OpenAsync(cancellation).ConfigureAwait(false);
+        }
+        catch (EtcdException denial) when (!isAllowed && denial.IsAccessDenied)
+        {
+            throw _scheduler.Claims.RefusalOf([own]);
+        }
+
+        // The user may read the chosen keys now, and this claim keeps them when authentication is enabled.
+        var stored = own with { Name = _jobs.Paths.Scheduler };
+        if (stored != own)
+        {
+            await _scheduler.Claims.TryClaimAsync(stored, cancellation).ConfigureAwait(false);
+        }
     }
 
     private ValueTask SetActive(bool isActive)

@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Logging;
 using Quartz.Extensibility;
+using Sampan.Claims;
 using Sampan.Connections;
 using Sampan.JobStorage;
 
@@ -13,6 +14,9 @@ internal sealed record SchedulerServices
 
     /// <summary>The start of the scheduler.</summary>
     public required SchedulerStart Start { get; init; }
+
+    /// <summary>Claims the name of the scheduler for the user of the application.</summary>
+    public required NameClaims Claims { get; init; }
 
     /// <summary>Wakes the scheduler and notifies its listeners.</summary>
     public required ISchedulerSignaler Signaler { get; init; }

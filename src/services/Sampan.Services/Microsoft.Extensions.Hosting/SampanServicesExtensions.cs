@@ -5,10 +5,8 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Http;
 using Microsoft.Extensions.Http.Resilience;
-using Microsoft.Extensions.Options;
 using Sampan;
 using Sampan.Calls;
-using Sampan.Claims;
 using Sampan.Connections;
 using Sampan.Hosts;
 using Sampan.Telemetry;
@@ -69,8 +67,6 @@ public static class SampanServicesExtensions
             .AddSingleton<IHttpMessageHandlerBuilderFilter, ServiceDiscoveryFilter>()
             .AddSampanDiscovery(options => settings.Apply(discovery = options))
             .AddHttpClient();
-        builder.Services.AddHostedService(provider => new NameClaims(
-            session.Connection, service, provider.GetRequiredService<IOptions<DeclaredNames>>().Value));
         if (settings.SafeRetriesOnly)
         {
             builder.Services.PostConfigureAll<HttpStandardResilienceOptions>(SafeRetries.Apply);

@@ -1,0 +1,105 @@
+using System.Text;
+using Sampan.Claims;
+using Sampan.Etcd.Machine;
+using Sampan.Etcd.Users;
+using Sampan.MultiRaft.Abstractions;
+using Sampan.Mvcc;
+using Sampan.Protocol.Auth;
+using Sampan.Server.Alarms;
+using Sampan.Server.Parts;
+using Sampan.Server.Stores;
+
+namespace Sampan.Server.Users;
+
+/// <summary>
+/// Grants applications the sagas, schedulers and leader services that they claim. It uses the ordinary commands for
+/// roles, one at a time, so each decision sees the previous ones.
+/// </summary>
+internal sealed class ClaimGrants(MemberCore member, EtcdPart etcd)
+{
+    private UserDirectory Users => etcd.Observers.Users;
+
+    /// <summary>
+    /// Grants the names that applications have used so far, if authentication is still off. Several members can do
+    /// this at the same time, because no such grant depends on another.
+    /// </summary>
+    public async Task GrantEarlierAsync(CancellationToken cancellation)
+    {
+        if (Users.Stored.IsEnabled)
+        {
+            return;
+        }
+
+        List<Claim> claims;
+        using (var view = await ReadAsync(ReadConsistency.Linearizable, cancellation).ConfigureAwait(false))
+        {
+            // This check follows the read, so the view has no claim that was written with authentication.
+            claims = Users.Stored.IsEnabled ? [] : [.. FindClaims(view).Select(found => found.Claim)];
+        }
+
+        foreach (var claim in claims)
+        {
+            var permissions = ClaimRules.Grant(claim, [.. Users.Stored.Roles.Values], stored: [], isEnabled: false);
+            await PermitAsync(claim, permissions, cancellation).ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>Grants the free names for which applications wait. Only the leader may do this.</summary>
+    public async Task GrantNewAsync(CancellationToken cancellation)
+    {
+        List<Claim> claims;
+        using (var view = await ReadAsync(ReadConsistency.Local, cancellation).ConfigureAwait(false))
+        {
+            // A claim without a lease remains forever, and must not undo the revocation of a permission.
+            claims = [.. FindClaims(view).Where(found => found.HasLease).Select(found => found.Claim)];
+        }
+
+        foreach (var claim in claims)
+        {
+            // A former leader must not decide by roles or keys that have changed since.
+            using var view = await ReadAsync(ReadConsistency.Linearizable, cancellation).ConfigureAwait(false);
+            var stored = Array.FindAll(claim.Name.PrefixesIn(claim.Root), prefix => HasKeys(view, prefix));
+            var permissions = ClaimRules.Grant(claim, [.. Users.Stored.Roles.Values], stored, isEnabled: true);
+            await PermitAsync(claim, permissions, cancellation).ConfigureAwait(false);
+        }
+    }
+
+    private static bool HasKeys(MvccView view, string prefix)
+    {
+        view.Count(ClaimRules.RangeOf(prefix), view.Revision, out var count);
+        return count > 0;
+    }
+
+    private IEnumerable<(Claim Claim, bool HasLease)> FindClaims(MvccView view)
+    {
+        foreach (var role in Users.Stored.Roles.Values)
+        {
+            foreach (var (root, claimant) in ClaimRules.ClaimantsOf(role))
+            {
+                var prefix = DeclaredName.ClaimsOf(root, claimant);
+                var keys = new List<KeyVersion>();
+                view.Range(ClaimRules.RangeOf(prefix), view.Revision, ClaimRules.PermissionsMax, keys, out _);
+                foreach (var key in keys)
+                {
+                    if (DeclaredName.Parse(Encoding.UTF8.GetString(key.Key.Span)[prefix.Length..]) is { } name)
+                    {
+                        yield return (new Claim(role.Name, root, claimant, name), key.Lease != 0);
+                    }
+                }
+            }
+        }
+    }
+
+    private async Task PermitAsync(Claim claim, List<Permission> permissions, CancellationToken cancellation)
+    {
+        using var setup = new UserSetup(Users, member.CreateEtcdClient(), etcd.Audit) { Author = "a service's claim" };
+        await setup.PermitAsync(claim.Role, permissions, cancellation).ConfigureAwait(false);
+    }
+
+    private async Task<MvccView> ReadAsync(ReadConsistency consistency, CancellationToken cancellation)
+    {
+        var query = EtcdCodec.Encode(EtcdQueryKind.History, []);
+        var read = await member.CreateEtcdClient().ReadAsync(query, consistency, cancellation).ConfigureAwait(false);
+        return StoreAlarms.ViewOf(read);
+    }
+}
