@@ -106,8 +106,7 @@ internal sealed class ValidatedOptions(IServiceCollection registered, IServicePr
             using var scope = services.CreateScope();
             var options = scope.ServiceProvider.GetRequiredService<IOptionsFactory<T>>().Create(name);
             var hasAnnotations = scope.ServiceProvider.GetServices<IValidateOptions<T>>()
-                .OfType<DataAnnotationValidateOptions<T>>()
-                .Any(validator => string.Equals(validator.Name ?? name, name, StringComparison.Ordinal));
+                .Any(validator => ValidatesAnnotations(validator, name));
             var nested = hasAnnotations ? NestedAnnotations.FindMistakes(options) : [];
             return new Findings(Failure: null, [.. nested.Select(one => $"{one.Path}: {one.Result.ErrorMessage}")]);
         }
@@ -116,6 +115,23 @@ internal sealed class ValidatedOptions(IServiceCollection registered, IServicePr
             // The code belongs to the application, and can throw any exception.
             return new Findings(exception.Message, Nested: []);
         }
+    }
+
+    // ValidateDataAnnotations registers an internal filter, whose fields are a name and an internal adapter.
+    [RequiresUnreferencedCode(Reflects)]
+    private static bool ValidatesAnnotations<[DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.All)] T>(
+        IValidateOptions<T> validator, string name)
+        where T : class
+    {
+        if (validator is DataAnnotationValidateOptions<T> direct)
+        {
+            return string.Equals(direct.Name ?? name, name, StringComparison.Ordinal);
+        }
+
+        var fields = validator.GetType().GetFields(BindingFlags.Instance | BindingFlags.NonPublic)
+            .Select(one => one.GetValue(validator)).ToList();
+        return fields.Exists(one => one?.GetType().Assembly == typeof(DataAnnotationValidateOptions<T>).Assembly)
+            && fields.OfType<string>().All(one => string.Equals(one, name, StringComparison.Ordinal));
     }
 
     private sealed record Findings(string? Failure, string[] Nested);
