@@ -43,7 +43,7 @@ public sealed record KeyValueOptions
     internal bool FailsAlone { get; init; }
 
     /// <summary>The time between two comparisons of the replicas; null for none.</summary>
-    internal TimeSpan? ComparisonInterval { get; init; } = TimeSpan.FromHours(1);
+    internal TimeSpan? ComparisonInterval { get; set; } = TimeSpan.FromHours(1);
 
     /// <summary>Opens a simulated database in a folder; null for RocksDB.</summary>
     internal Func<string, IRegionStorage>? OpenStorage { get; set; }

@@ -24,6 +24,9 @@ internal sealed class Instance(World world, ulong id)
     /// <summary>The settings of its key-value store; null if it has none.</summary>
     public PlacementOptions? Placement { get; init; }
 
+    /// <summary>The time between two comparisons of the replicas of its regions.</summary>
+    public TimeSpan ComparisonInterval { get; init; } = TimeSpan.FromHours(1);
+
     public IJournals Journals { get; init; } = IJournals.InMemory;
 
     /// <summary>The store, after its start has returned.</summary>
@@ -38,8 +41,12 @@ internal sealed class Instance(World world, ulong id)
         {
             var keys = Computer.Keys;
             groups.AddKeyValues(own =>
-                (own.FindProblem, own.OpenStorage, own.ReadUsage, own.Placement) =
-                (keys.FindProblem, keys.OpenStorage, keys.ReadUsage, placement));
+            {
+                (own.FindProblem, own.OpenStorage, own.ReadUsage) =
+                    (keys.FindProblem, keys.OpenStorage, keys.ReadUsage);
+                own.Placement = placement;
+                own.ComparisonInterval = ComparisonInterval;
+            });
         }
 
         Start(options, groups);

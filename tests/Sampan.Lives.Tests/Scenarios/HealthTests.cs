@@ -1,12 +1,17 @@
+using Sampan.Base;
 using Sampan.Composition;
 using Sampan.Engine;
+using Sampan.GroupAccess;
 using Sampan.Grpc;
+using Sampan.Health;
 using Sampan.Lives.Tests.Machines;
 using Sampan.Lives.Tests.Members;
 using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
+using Sampan.Placement;
 using Sampan.Queue.Machine;
 using Sampan.Regions.Health;
+using Sampan.Regions.Machine.Format;
 using Sampan.Server.KeyValues;
 
 namespace Sampan.Lives.Tests.Scenarios;
@@ -73,9 +78,12 @@ public sealed class HealthTests(Simulator simulator)
         }
     });
 
-    [Fact]
-    public Task A_replica_that_differs_serves_nothing_while_its_repair_waits() => simulator.RunAsync(world =>
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public Task A_replica_that_differs_gives_nothing_until_its_repair(bool isLeader) => simulator.RunAsync(world =>
     {
+        var region = RegionNumber.ToGroup(RegionNumber.First);
         var cluster = new Administrator(world).Found(members: 3).Cluster;
         var wrong = cluster.Members[1];
         cluster.Do("put", async member => await member.Keys.PutAsync("balance", "100"));
@@ -85,6 +93,7 @@ public sealed class HealthTests(Simulator simulator)
         wrong.Computer.Files.CreateDirectory(Path.Combine(Members.Node.DataPath, "regions-damaged-1"));
         wrong.Start();
         cluster.AwaitNoProblem();
+        cluster.Lead(isLeader ? wrong : cluster.Members[0], region);
         byte[] key = [0, 0, 0, 1, 0, 0, 0, 1, 4, .. "balance"u8];
         var (database, batch) = (wrong.Running!.Core.Regions.Database, new StorageBatch());
         Assert.True(database.TryRead(key, out var stored));
@@ -93,14 +102,29 @@ public sealed class HealthTests(Simulator simulator)
         database.Flush();
         cluster.AwaitProblem("file_damaged");
 
-        Assert.Contains("differs from that of the majority", ReadLocally(), StringComparison.Ordinal);
+        AssertGivesNothing();
         wrong.Restart();
         world.Pass(TimeSpan.FromSeconds(1));
-        Assert.Contains("differs from that of the majority", ReadLocally(), StringComparison.Ordinal);
+        AssertGivesNothing();
         Assert.Null(cluster.Members[0].Call(async member => await member.Keys.PutAsync("other", "1")));
 
-        string ReadLocally() =>
-            $"{wrong.Call(async member => await member.Keys.GetAsync("balance", ReadConsistency.Local))}";
+        void AssertGivesNothing()
+        {
+            var core = wrong.Running!.Core;
+            var replica = new LocalChannel(region, core.Host).Group;
+            Func<Clients, Task>[] calls =
+            [
+                member => member.Keys.GetAsync("balance", ReadConsistency.Local).AsTask(),
+                _ => replica.TakeSnapshotAsync(default).AsTask(),
+                _ => replica.ReadAsync(RegionFormat.ReadChunk(), ReadConsistency.Local, default).AsTask(),
+                _ => replica.TransferLeadershipAsync(replica.Status.Replica, default).AsTask(),
+            ];
+            Assert.All(calls, call => Assert.Contains(
+                "differs from that of the majority", $"{wrong.Call(call)}", StringComparison.Ordinal));
+            var question = StoreQuestions.Encode(region.Value, (ulong)world.Now.AddSeconds(1).UtcTicks);
+            Assert.Null(wrong.Call(
+                async _ => Assert.Empty(await core.Regions.Comparison!.AnswerAsync(new ByteReader(question)))));
+        }
     });
 
     [Theory]
@@ -112,7 +136,10 @@ public sealed class HealthTests(Simulator simulator)
     [InlineData("4 123 5", "12345", "45")]
     [InlineData("145 23", "123", "145")]
     [InlineData("145 2", "123", "")]
-    [InlineData("1 2", "1", "2")]
+    [InlineData("1 2", "1", "")]
+    [InlineData("1 23", "1", "")]
+    [InlineData("12 3", "1", "3")]
+    [InlineData("12 3", "12", "3")]
     public void Only_a_majority_of_the_voters_outvotes_a_replica(string parties, string voters, string outvoted)
     {
         var found = HashVote.FindOutvoted([.. parties.Split(' ').Select(StoresOf)], StoresOf(voters));

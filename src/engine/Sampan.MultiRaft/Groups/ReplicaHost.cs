@@ -90,7 +90,7 @@ internal sealed partial class ReplicaHost
         _descriptions = new MemberDescriptions(store, _core, Hibernation);
         Handle = new RaftGroup(
             Group, store.Options, mailbox, share.Pool, store.ProposalStages, DescribeStatus())
-        { Core = _core };
+        { Core = _core, Slot = Slot };
     }
 
     /// <summary>The group.</summary>

@@ -7,7 +7,7 @@ using Sampan.Raft;
 namespace Sampan.MultiRaft.Requests;
 
 /// <summary>The public handle of a group. Each call becomes a pending request, or joins a batch of reads.</summary>
-internal sealed class RaftGroup : IRaftGroup, IRunProposer
+internal sealed class RaftGroup : IRaftGroup, IRunProposer, IStoppableReplica
 {
     private readonly StoreOptions _options;
     private readonly GroupMailbox _mailbox;
@@ -39,6 +39,9 @@ internal sealed class RaftGroup : IRaftGroup, IRunProposer
     /// <summary>The core behind it, only for checkers that run on the same thread.</summary>
     public RaftReplica? Core { get; init; }
 
+    /// <summary>Where its group worker learns of a failure.</summary>
+    public required CompletionSlot Slot { get; init; }
+
     /// <summary>The table that lists it.</summary>
     public GroupTable? Table { get; set; }
 
@@ -57,6 +60,10 @@ internal sealed class RaftGroup : IRaftGroup, IRunProposer
             Table?.OnChanged();
         }
     }
+
+    /// <inheritdoc/>
+    public void Fail(string reason) =>
+        _mailbox.Complete(Slot, reason, static (slot, text) => slot.Failed(text, cause: null));
 
     /// <inheritdoc/>
     public ValueTask<ApplyResult> ProposeAsync(ReadOnlyMemory<byte> command, CancellationToken cancellation) =>

@@ -38,7 +38,6 @@ internal sealed class RegionChannel(GroupId group, StoreHost host) : IGroupChann
         }
 
         RequireLibrary(needsMajority: true);
-        RequireAcceptedKeys();
         await EnsureAsync(needsMajority: true, cancellation).ConfigureAwait(false);
         if (_store is not null && host.Time is StoreClock { Doubt.Ticks: > 0 } clock)
         {
@@ -58,7 +57,6 @@ internal sealed class RegionChannel(GroupId group, StoreHost host) : IGroupChann
         ReadOnlyMemory<byte> query, ReadConsistency consistency, CancellationToken cancellation)
     {
         RequireLibrary(needsMajority: consistency != ReadConsistency.Local);
-        RequireAcceptedKeys();
         await EnsureAsync(needsMajority: consistency != ReadConsistency.Local, cancellation).ConfigureAwait(false);
         try
         {
@@ -112,15 +110,6 @@ internal sealed class RegionChannel(GroupId group, StoreHost host) : IGroupChann
         if (isRegion && needsMajority && _regions?.Replicas.FindProblem(group, host) is { } others)
         {
             throw new RaftException(RaftErrorCode.NoLeader, RequestOutcome.NotApplied, others);
-        }
-    }
-
-    private void RequireAcceptedKeys()
-    {
-        if (_store?.Database.FindRejection(group) is { } reason)
-        {
-            // After this code, a client asks its other endpoints.
-            throw new RaftException(RaftErrorCode.Poisoned, RequestOutcome.NotApplied, reason);
         }
     }
 

@@ -53,7 +53,7 @@ internal sealed class RegionStore : IDisposable
         Space = new DiskSpace(folder => DiskSpace.FreePartOf(options.ReadUsage(folder)));
         Problem = options.FindProblem();
         Undo = new UndoStorage(Database);
-        Machines = new DurableRegions(Undo) { Problem = Problem };
+        Machines = new DurableRegions(Undo) { Problem = Problem, Database = Database };
     }
 
     /// <summary>

@@ -18,7 +18,7 @@ namespace Sampan.Regions.Health;
 /// <summary>
 /// Compares the keys in the replicas of each region, in the background. The leader names a time in the near future, and
 /// each replica hashes its keys as they were before the first command of that time. So no entry is written. A
-/// replica that differs from the majority counts as damaged. Any thread.
+/// replica that differs from the majority stops, so that it can pass its keys to no other. Any thread.
 /// </summary>
 internal sealed class RegionComparison(StoreHost host, RegionStore store)
 {
@@ -52,6 +52,7 @@ internal sealed class RegionComparison(StoreHost host, RegionStore store)
         var region = new GroupId(question.UInt64());
         if (_answers.TryGetValue(region, out var own) && question.Raw(own.Length).SequenceEqual(own))
         {
+            (host.ReplicaOf(region) as IStoppableReplica)?.Fail(RegionDatabase.DescribeRejection(region));
             host.Jobs.Begin("reject a region", region.Value, _ => host.RunBlockingAsync(
                 "region-reject", () => store.Database.MaybeReject(region)));
         }

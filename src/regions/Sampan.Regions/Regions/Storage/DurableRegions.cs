@@ -30,13 +30,33 @@ internal sealed class DurableRegions : IStateMachineFactory
     /// <summary>Why the storage cannot be used, which stops each region on this store; null if it can.</summary>
     public string? Problem { get; init; }
 
+    /// <summary>Knows the regions whose keys differ from those of the majority; null if none can.</summary>
+    public RegionDatabase? Database { get; init; }
+
     /// <summary>Says when a region may have stored a message.</summary>
     public ChangeSignal Sent { get; } = new();
 
     /// <inheritdoc/>
-    public IStateMachine Create(GroupId group) => Problem is null
-        ? _regions[group] = new DurableRegion((RegionMachine)_machines.Create(group)) { OnMessages = Sent.Raise }
-        : throw new NotSupportedException(Problem);
+    public IStateMachine Create(GroupId group)
+    {
+        if (Problem is not null)
+        {
+            throw new NotSupportedException(Problem);
+        }
+
+        if (Database?.FindRejection(group) is { } rejection)
+        {
+            // A member keeps the replica stopped until it replaces the whole database, which it then sets aside.
+            if (Database.FailsAlone)
+            {
+                throw new InvalidDataException(rejection);
+            }
+
+            Delete(group);
+        }
+
+        return _regions[group] = new DurableRegion((RegionMachine)_machines.Create(group)) { OnMessages = Sent.Raise };
+    }
 
     /// <summary>The regions of this store, in any order.</summary>
     public IEnumerable<KeyValuePair<GroupId, DurableRegion>> All => _regions;
@@ -64,6 +84,7 @@ internal sealed class DurableRegions : IStateMachineFactory
 
         region?.Close();
         _machines.Delete(group);
+        Database?.ForgetRejection(group);
     }
 
     /// <summary>Whether a region has applied so many entries that are not durable yet; never for 0.</summary>

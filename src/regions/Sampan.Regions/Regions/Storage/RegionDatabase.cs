@@ -111,33 +111,52 @@ internal sealed class RegionDatabase : IRegionStorage, IDisposable
     /// <summary>Makes the next start set the database aside, and get all regions from their leaders.</summary>
     public void MarkDamaged() => Mark(DamageMark);
 
+    /// <summary>Says that the keys of a region differ from those of the majority.</summary>
+    public static string DescribeRejection(GroupId region) =>
+        $"this copy of region {RegionNumber.Of(region)} differs from that of the majority";
+
     /// <summary>
-    /// Treats the keys of a region as damaged, also after a restart, because they differ from those of the majority.
-    /// Returns false if it already does.
+    /// Records that the keys of a region differ from those of the majority, also for the next start. Returns false if
+    /// that is already known.
     /// </summary>
     public bool MaybeReject(GroupId region)
     {
-        if (!_rejected.TryAdd(region, true))
+        if (!MaybeNoteRejection(region))
         {
             return false;
         }
 
-        var failure = new FileSystemException(DescribeRejection(region));
-        if (FailsAlone)
+        try
         {
-            _damage ??= failure.Message;
-            Mark(string.Create(CultureInfo.InvariantCulture, $"{RejectionMark}{region.Value}"));
+            Mark(MarkOf(region));
         }
-        else
+        finally
         {
-            Fail(failure, isDamaged: true);
+            // The majority has only vouched for this region. The others can have their last intact copy here.
+            if (!FailsAlone)
+            {
+                _failed.TrySetResult(new FileSystemException(
+                    $"{DescribeRejection(region)}. Start the store again: it discards this copy, and gets the region "
+                    + "from its other copies"));
+            }
         }
 
         return true;
     }
 
-    /// <summary>Returns why this store must not serve a region; null if it may.</summary>
+    /// <summary>Returns why this store must not use its keys of a region; null if it may.</summary>
     public string? FindRejection(GroupId region) => _rejected.ContainsKey(region) ? DescribeRejection(region) : null;
+
+    /// <summary>Ends the rejection of a region, after the deletion of its keys is durable.</summary>
+    public void ForgetRejection(GroupId region)
+    {
+        if (_rejected.ContainsKey(region) && _place is var (folder, files, _))
+        {
+            files.DeleteFile(Path.Combine(folder, MarkOf(region)));
+            files.SyncDirectory(folder);
+            _rejected.TryRemove(region, out _);
+        }
+    }
 
     /// <summary>Reports a failed read, and returns the exception that makes a client ask another store.</summary>
     public RaftException FailRead(FileSystemException failure) =>
@@ -272,8 +291,19 @@ internal sealed class RegionDatabase : IRegionStorage, IDisposable
     private static bool IsOverQuota(FileSystemException failure) =>
         failure.Message.Contains("quota exceeded", StringComparison.OrdinalIgnoreCase);
 
-    private static string DescribeRejection(GroupId region) =>
-        $"this copy of region {RegionNumber.Of(region)} differs from that of the majority";
+    private static string MarkOf(GroupId region) =>
+        string.Create(CultureInfo.InvariantCulture, $"{RejectionMark}{region.Value}");
+
+    private bool MaybeNoteRejection(GroupId region)
+    {
+        var isNew = _rejected.TryAdd(region, true);
+        if (FailsAlone)
+        {
+            _damage ??= DescribeRejection(region);
+        }
+
+        return isNew;
+    }
 
     private void Mark(string name)
     {
@@ -297,7 +327,7 @@ internal sealed class RegionDatabase : IRegionStorage, IDisposable
         {
             if (ulong.TryParse(name.AsSpan(RejectionMark.Length), CultureInfo.InvariantCulture, out var region))
             {
-                MaybeReject(new GroupId(region));
+                MaybeNoteRejection(new GroupId(region));
             }
         }
     }
