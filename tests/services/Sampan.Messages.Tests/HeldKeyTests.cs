@@ -55,26 +55,53 @@ public sealed class HeldKeyTests(SharedQueue queue) : IClassFixture<SharedQueue>
     }
 
     [Theory]
-    [InlineData("1 1 1 2 4711")] // The last message is another one, as after a restore.
-    [InlineData("1 1 1 500 4711")] // The partition is shorter.
+    [InlineData("1 0 0 2 4711")] // The last message is another one, as after a restore.
+    [InlineData("1 0 0 500 4711")] // The partition is shorter.
     public async Task The_record_of_another_life_of_the_partition_hides_no_message(string record)
     {
-        await using (var first = await StartAsync(queue, Add))
-        {
-            await first.SendAsync(_topic, "ann", 0);
-            await first.HandledAsync(1);
-        }
-
+        await LeaveRecordAsync();
         await using var sender = await StartAsync(queue, services => services.AddMessageSender());
         var cluster = sender.Services.GetRequiredService<EtcdConnection>();
         var key = $"/sampan/skips/{_topic}/@done/{_topic}/0";
-        await cluster.WriteAsync(new EtcdTransaction().Put(key, record, revision: 0), default);
-        await Task.WhenAll(Enumerable.Range(1, 3).Select(number => sender.SendAsync(_topic, "ann", number)));
+        var stored = (await cluster.ReadAsync(EtcdRange.Key(key), default)).Find(key)!;
+        var tenure = stored.Text.Split('\n')[0];
+        await cluster.WriteAsync(new EtcdTransaction().Put(key, $"{tenure}\n{record}", stored.ModRevision), default);
 
         await using var second = await StartAsync(queue, Add);
 
-        Assert.Equal([1, 2, 3], (await second.HandledAsync(3)).Select(message => message.Value.Number));
+        Assert.Equal([0, 1, 2], (await second.HandledAsync(3)).Select(message => message.Value.Number).Order());
         Assert.Null((await cluster.ReadAsync(EtcdRange.Key(key), default)).Find(key));
+    }
+
+    [Theory]
+    [InlineData("sampan+handover")] // A handler of version 0.4.
+    [InlineData("rdkafka")]
+    public async Task A_record_does_not_count_after_another_consumer_may_have_repeated_messages(string clientId)
+    {
+        await LeaveRecordAsync();
+        var config = new ConsumerConfig
+        {
+            BootstrapServers = queue.Server.KafkaAddress,
+            GroupId = _topic,
+            ClientId = clientId,
+            AutoOffsetReset = AutoOffsetReset.Earliest,
+            EnableAutoCommit = false,
+        };
+
+        // It holds the first key too, so it commits nothing. It stops after the first message of the second key.
+        using (var other = new ConsumerBuilder<string, string>(config).Build())
+        {
+            other.Subscribe(_topic);
+            Assert.Equal("ann", other.Consume(Limit).Message.Key);
+            Assert.Equal("bob", other.Consume(Limit).Message.Key);
+            other.Close();
+        }
+
+        await using var second = await StartAsync(queue, Add, HoldAnnAsync);
+        await second.SendAsync(_topic, "bob", 3);
+
+        Assert.Equal(1, (await second.HandledAsync(1))[0].Value.Number);
+        Assert.Equal([2, 3], (await second.HandledAsync(2)).Select(message => message.Value.Number));
     }
 
     [Fact]
@@ -93,6 +120,20 @@ public sealed class HeldKeyTests(SharedQueue queue) : IClassFixture<SharedQueue>
         });
 
         Assert.Equal(7, (await app.HandledAsync(1))[0].Attempt);
+    }
+
+    private static Task HoldAnnAsync(ReceivedMessage<Order> message, CancellationToken stop) =>
+        message.Value.Customer is "ann" ? throw new IOException() : Task.CompletedTask;
+
+    // The message at offset 0 is held, and the next two are done.
+    private async Task LeaveRecordAsync()
+    {
+        await using var first = await StartAsync(queue, Add, HoldAnnAsync);
+        await first.SendAsync(_topic, "ann", 0);
+        await first.Log.WhenAsync("attempt 2 at message");
+        await first.SendAsync(_topic, "bob", 1);
+        await first.SendAsync(_topic, "bob", 2);
+        await first.HandledAsync(2);
     }
 
     private void Add(IServiceCollection services) =>

@@ -14,6 +14,9 @@ internal sealed class ConsumerCoordinator
 
     // Empty groups stay until the catalog has deleted them, so that their generations and revisions continue.
     private readonly SortedDictionary<string, ILiveGroup> _groups = new(StringComparer.Ordinal);
+
+    // Invariant: each name is in _groups. Tenures are not stored, because a coordinator of 0.4 would not end them.
+    private readonly Dictionary<string, long> _tenures = new(StringComparer.Ordinal);
     private readonly ulong _run;
     private long _lastId;
     private long _bytes;
@@ -59,6 +62,7 @@ internal sealed class ConsumerCoordinator
             return;
         }
 
+        MaybeEndTenure(request.Group, request.Consumer);
         _groups.TryAdd(request.Group, new LiveGroup(request.Group, Membership.None, Output, now));
         var id = CreateId(request.Consumer);
         Change(request.Group, ticket, group => group.Join(ticket, request, id, FreeBytes, now));
@@ -90,6 +94,7 @@ internal sealed class ConsumerCoordinator
             request = request with { Consumer = request.Consumer with { Id = CreateId(request.Consumer) } };
         }
 
+        MaybeEndTenure(request.Group, request.Consumer);
         var known = _groups.GetValueOrDefault(request.Group);
         if (known is AssigningGroup group)
         {
@@ -129,6 +134,26 @@ internal sealed class ConsumerCoordinator
     /// <summary>Returns the present members of a consumer group, or null if it is empty or unknown.</summary>
     public Membership? FindMembers(string name) =>
         GetPhase(name) == GroupPhase.Empty ? null : _groups[name].ToMembership();
+
+    /// <summary>
+    /// Returns the <see cref="Tenure"/> of a consumer group, which begins with the first call. Returns null if a member
+    /// keeps no records, or if the caller is no longer a member and so may have lost its partitions.
+    /// </summary>
+    public long? EnsureTenure(string name, string memberId)
+    {
+        if (_groups.GetValueOrDefault(name) is not { } group || group.FindConsumer(memberId) is null
+            || !Array.TrueForAll(group.ToMembership().Members, Tenure.KeepsRecords))
+        {
+            return null;
+        }
+
+        if (!_tenures.TryGetValue(name, out var tenure))
+        {
+            tenure = _tenures[name] = Tenure.NumberOf(_run, ++_lastId);
+        }
+
+        return tenure;
+    }
 
     /// <summary>Returns the names of the consumer groups that are not empty.</summary>
     public string[] ListActive() =>
@@ -173,8 +198,12 @@ internal sealed class ConsumerCoordinator
         if (_groups.GetValueOrDefault(name) is { IsIdle: true } group && group.Revision == revision)
         {
             _groups.Remove(name);
+            _tenures.Remove(name);
         }
     }
+
+    private bool MaybeEndTenure(string name, Consumer consumer) =>
+        !Tenure.KeepsRecords(consumer) && _tenures.Remove(name);
 
     private string CreateId(Consumer consumer)
     {

@@ -112,6 +112,8 @@ internal sealed class OffsetHandlers(CoordinatorHost host)
         return new CommittedOffset(partition, offset, call.Request.ReadNullableString() ?? string.Empty, epoch);
     }
 
+    private static bool IsTenure(string topic) => topic.StartsWith(Tenure.TopicPrefix, StringComparison.Ordinal);
+
     private static ConsumerError ErrorOf(RaftException exception) => exception.Code == RaftErrorCode.TooLarge
         ? ConsumerError.InvalidCommitOffsetSize
         : ConsumerError.CoordinatorNotAvailable;
@@ -190,6 +192,14 @@ internal sealed class OffsetHandlers(CoordinatorHost host)
             return (ConsumerError.GroupAuthorizationFailed, CopyOffsets(null, topics));
         }
 
+        if (topics is [{ Topic: var name }] && IsTenure(name))
+        {
+            var term = await host.FindAsync(cancellation).ConfigureAwait(false);
+            var member = name[Tenure.TopicPrefix.Length..];
+            var tenure = term?.Call((coordinator, _) => coordinator.EnsureTenure(group, member));
+            return (ConsumerError.None, [new(name, [new CommittedOffset(Partition: 0, tenure ?? -1, string.Empty)])]);
+        }
+
         try
         {
             await host.Catalog.EnsureAsync(cancellation).ConfigureAwait(false);
@@ -235,6 +245,6 @@ internal sealed class OffsetHandlers(CoordinatorHost host)
             response.WriteError(error);
         }
 
-        bool IsVisible(TopicOffsets topic) => call.Rights.MaySee(topic.Topic);
+        bool IsVisible(TopicOffsets topic) => IsTenure(topic.Topic) || call.Rights.MaySee(topic.Topic);
     }
 }

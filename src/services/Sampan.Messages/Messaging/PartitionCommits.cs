@@ -80,12 +80,10 @@ internal sealed class PartitionCommits(PartitionWork work, TimeProvider time, Fu
     {
         var (record, done) = work.CreateRecord(committed);
         var text = record.Write();
-        if (!string.Equals(text, _written, StringComparison.Ordinal))
-        {
-            _mayExist = true;
-            _written = tryWrite(text) ? text : null;
-        }
 
+        // An unchanged record is passed on too, because it must be stored again in a new tenure.
+        _mayExist = true;
+        _written = tryWrite(text) ? text : null;
         _changedAt = time.GetTimestamp();
         return done;
     }

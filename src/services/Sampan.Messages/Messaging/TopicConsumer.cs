@@ -95,7 +95,7 @@ internal sealed class TopicConsumer(
         var rereader = new Rereader(context, BuildRereader);
         var handovers = new Handovers(client, shared, settings);
         var owned = _owned = new OwnedPartitions(
-            context, _delivery, handovers, new HoldRecords(context, shared.Connection), rereader);
+            context, _delivery, handovers, new HoldRecords(context, shared.Connection, consumer), rereader);
         consumer.Subscribe([settings.Topic, settings.RetryTopic]);
         var (stored, closedAt) = (client.Time.GetTimestamp(), (long?)null);
         while (true)
@@ -202,7 +202,7 @@ internal sealed class TopicConsumer(
             TopicMetadataRefreshIntervalMs = 30_000,
         };
         KafkaSettings.Change(config, settings.ClientChanges);
-        config.ClientId = $"{config.ClientId ?? "sampan"}{Handovers.Mark}";
+        config.ClientId = $"{config.ClientId ?? "sampan"}{HoldRecords.Mark}";
         return config;
     }
 
