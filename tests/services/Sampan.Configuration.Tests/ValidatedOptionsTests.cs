@@ -35,10 +35,19 @@ public sealed class ValidatedOptionsTests(SharedClusters clusters) : IClassFixtu
             .Validate(bank => bank.Port != 13, "The port is unlucky.");
         builder.Services.AddOptions<Bank>("unused").BindConfiguration("Unused").ValidateDataAnnotations();
         builder.Services.Configure<Bank>("plain", builder.Configuration.GetSection("Plain"));
+        builder.Services.Configure<Pool>(builder.Configuration.GetSection("Pool")).AddSingleton<Capacity>();
+        builder.Services.AddOptions<Workers>().BindConfiguration("Workers")
+            .Validate<IOptionsMonitor<Pool>>((workers, pool) => workers.Count <= pool.CurrentValue.Size, "Too many.")
+            .Validate<Capacity>((workers, capacity) => workers.Count <= capacity.Size, "Too many.");
+        builder.Services.AddOptions<Asked>().Validate((Asked _, CancellationToken _) => Task.FromResult(true))
+            .ValidateOnStart();
         await using var application = builder.Build();
         await application.StartAsync();
         var payments = application.Services.GetRequiredService<IOptionsMonitor<Payments>>();
         var release = 0;
+
+        // The monitor still has the options that only the start can validate.
+        Assert.True(application.Services.GetRequiredService<IOptionsMonitor<Asked>>().CurrentValue.IsOn);
 
         await PublishAsync("Payments:Retries", "-1", "was rejected: Payments: DataAnnotation validation failed");
         await PublishAsync("Payments:Retries", "many", "was rejected: Payments: Failed to convert");
@@ -54,13 +63,24 @@ public sealed class ValidatedOptionsTests(SharedClusters clusters) : IClassFixtu
         await PublishAsync("East:Port", "0", "is in use");
         await PublishAsync("Plain:Port", "0", "is in use");
 
-        async Task PublishAsync(string name, string value, string result)
+        // A validator that reads other options sees those of the same release, and a rejected one leaves no trace.
+        var pools = application.Services.GetRequiredService<IOptionsMonitor<Pool>>();
+        await PublishAllAsync([("Pool:Size", "7"), ("Workers:Count", "8")], "was rejected: Workers: Too many.");
+        Assert.Equal(1, pools.CurrentValue.Size);
+        await PublishAllAsync([("Pool:Size", "9"), ("Workers:Count", "8")], "is in use");
+        await Poll.UntilAsync(() => Task.FromResult(pools.CurrentValue.Size == 9));
+        Assert.Equal("8", application.Configuration["Workers:Count"]);
+        await PublishAllAsync([("Pool:Size", "7"), ("Workers:Count", "8")], "was rejected: Workers: Too many.");
+
+        Task PublishAsync(string name, string value, string result) => PublishAllAsync([(name, value)], result);
+
+        async Task PublishAllAsync((string Name, string Value)[] all, string result)
         {
             await publisher.PublishAsync(
                 values =>
                 {
                     values.Clear();
-                    values[name] = value;
+                    Array.ForEach(all, one => values[one.Name] = one.Value);
                 },
                 null,
                 null,
@@ -97,6 +117,26 @@ public sealed class ValidatedOptionsTests(SharedClusters clusters) : IClassFixtu
         public List<Bank> Others { get; } = [];
 
         public Dictionary<string, Bank> Named { get; } = new(StringComparer.Ordinal);
+    }
+
+    private sealed class Asked
+    {
+        public bool IsOn { get; set; } = true;
+    }
+
+    private sealed class Pool
+    {
+        public int Size { get; set; } = 1;
+    }
+
+    private sealed class Capacity(IOptionsMonitor<Pool> pool)
+    {
+        public int Size => pool.CurrentValue.Size;
+    }
+
+    private sealed class Workers
+    {
+        public int Count { get; set; } = 1;
     }
 
     private sealed class Bank

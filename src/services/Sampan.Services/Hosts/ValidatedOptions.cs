@@ -18,6 +18,17 @@ internal sealed class ValidatedOptions(IServiceCollection registered, IServicePr
 {
     private const string Reflects = "Creates the options of the application, whose types are not known here.";
 
+    /// <summary>Adds it to the services of an application.</summary>
+    public static void AddTo(IServiceCollection registered)
+    {
+        if (RuntimeFeature.IsDynamicCodeSupported)
+        {
+            OptionsTrial.AddTo(registered);
+        }
+
+        registered.AddHostedService(provider => new ValidatedOptions(registered, provider));
+    }
+
     /// <inheritdoc/>
     [UnconditionalSuppressMessage(
         "Trimming", "IL2026", Justification = "Options whose members were trimmed cannot be created, and are skipped.")]
@@ -104,7 +115,8 @@ internal sealed class ValidatedOptions(IServiceCollection registered, IServicePr
         try
         {
             using var scope = services.CreateScope();
-            var options = scope.ServiceProvider.GetRequiredService<IOptionsFactory<T>>().Create(name);
+            var options = services.GetRequiredService<OptionsTrial>()
+                .Run(() => scope.ServiceProvider.GetRequiredService<IOptionsFactory<T>>().Create(name));
             var hasAnnotations = scope.ServiceProvider.GetServices<IValidateOptions<T>>()
                 .Any(validator => ValidatesAnnotations(validator, name));
             var nested = hasAnnotations ? NestedAnnotations.FindMistakes(options) : [];

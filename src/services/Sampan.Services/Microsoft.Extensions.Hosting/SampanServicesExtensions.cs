@@ -79,7 +79,7 @@ public static class SampanServicesExtensions
             return new RequestScope(() => requests.HttpContext?.RequestServices);
         });
 
-        builder.Services.AddHostedService(provider => new ValidatedOptions(builder.Services, provider));
+        ValidatedOptions.AddTo(builder.Services);
 
         // The host notifies the last service first. So health checks fail before the program drains.
         builder.Services.AddSingleton<StoppingCheck>()
