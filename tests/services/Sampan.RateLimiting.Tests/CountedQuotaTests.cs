@@ -5,6 +5,8 @@ using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Options;
+using Sampan.Protocol.Auth;
+using Sampan.Protocol.Etcd;
 using Sampan.TestClusters;
 using Sampan.TestSupport;
 using Sampan.TestSupport.Clocks;
@@ -165,6 +167,28 @@ public sealed class CountedQuotaTests(SharedClusters clusters) : IClassFixture<S
     }
 
     [Fact]
+    public async Task A_service_without_the_permission_counts_on_its_own_after_another_has_begun_the_overflow()
+    {
+        await using var cluster = await Cluster.StartAsync(ServerKind.Sampan);
+        await TestUsers.AddAsync(cluster, "root");
+        await TestUsers.AddAsync(
+            cluster, "shop", TestUsers.PermissionOf(Permission.Types.Type.Readwrite, "/sampan/quotas/"));
+        await cluster.CallAsync<AuthEnableRequest, AuthEnableResponse>(new());
+        string[] rules = ["api:Permits=1", "api:Window=1h", "api:Partitions=1"];
+        await using var granted = await LimitedProgram.StartAsync($"{cluster.Addresses[0]}", rules, user: "root");
+        Assert.True(await TakeAsync(granted, "api", "ann"));
+        await Poll.UntilAsync(async () => await CountAsync(granted, "api/partitions/overflow") == 1);
+
+        await using var denied = await LimitedProgram.StartAsync($"{cluster.Addresses[0]}", rules, user: "shop");
+
+        // The limit only ends a hang.
+        Assert.True(await TakeAsync(denied, "api", "bob").WaitAsync(TimeSpan.FromMinutes(1), TimeProvider.System));
+        Assert.False(await TakeAsync(denied, "api", "bob"));
+        Assert.False(await TakeAsync(denied, "api", "ann"));
+        Assert.Equal(HealthStatus.Degraded, await denied.CheckHealthAsync());
+    }
+
+    [Fact]
     public async Task Each_stored_slot_counts_once_and_no_slot_is_written()
     {
         const string Slots = "/sampan/quotas/mixed/slots/";
@@ -247,11 +271,11 @@ public sealed class CountedQuotaTests(SharedClusters clusters) : IClassFixture<S
             () => LimitedProgram.StartAsync(cluster, ["never:Permits=many"]));
     }
 
-    private static async Task<int> CountAsync(LimitedProgram program, string prefix) =>
+    internal static async Task<int> CountAsync(LimitedProgram program, string prefix) =>
         (await program.Connection.ReadAsync(EtcdRange.Prefix($"/sampan/quotas/{prefix}"), default)).All.Count;
 
     // A slow machine can exceed the time of a request. Only such a rejection has this time to wait.
-    private static async Task<bool> TakeAsync(LimitedProgram program, string quota, string partition, int permits = 1)
+    internal static async Task<bool> TakeAsync(LimitedProgram program, string quota, string partition, int permits = 1)
     {
         while (true)
         {
@@ -261,7 +285,7 @@ public sealed class CountedQuotaTests(SharedClusters clusters) : IClassFixture<S
                 return lease.IsAcquired;
             }
 
-            await program.Connection.ReadAsync(EtcdRange.Key("any"), default);
+            await program.Connection.ReadAsync(EtcdRange.Key("/sampan/quotas/any"), default);
         }
     }
 

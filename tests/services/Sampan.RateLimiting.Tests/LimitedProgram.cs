@@ -29,8 +29,13 @@ internal sealed class LimitedProgram : IAsyncDisposable
     /// <param name="rules">The rules, such as <c>orders:PerSecond=100</c>.</param>
     /// <param name="time">The clock; null for the real one.</param>
     /// <param name="add">Adds more to the program.</param>
+    /// <param name="user">A user of <c>TestUsers</c>, if the cluster has users.</param>
     public static async Task<LimitedProgram> StartAsync(
-        string cluster, string[] rules, TimeProvider? time = null, Action<WebApplicationBuilder>? add = null)
+        string cluster,
+        string[] rules,
+        TimeProvider? time = null,
+        Action<WebApplicationBuilder>? add = null,
+        string? user = null)
     {
         var lines = new LogLines();
         var builder = WebApplication.CreateSlimBuilder();
@@ -44,10 +49,12 @@ internal sealed class LimitedProgram : IAsyncDisposable
         }
 
         builder.Services.AddEtcdClient(cluster);
-        if (time is not null)
+        if (time is not null || user is not null)
         {
-            var options = new EtcdClientOptions { Endpoints = { cluster } };
-            builder.Services.AddSingleton(_ => new EtcdConnection(options, time, NullLogger.Instance));
+            var password = user is null ? null : "secret";
+            var options = new EtcdClientOptions { Endpoints = { cluster }, UserName = user, Password = password };
+            builder.Services.AddSingleton(
+                _ => new EtcdConnection(options, time ?? TimeProvider.System, NullLogger.Instance));
         }
 
         builder.Services.AddSampanQuotas(builder.Configuration.GetSection("Quotas"));

@@ -64,15 +64,18 @@ public sealed class PermitRecordTests
 
     [Theory]
     [InlineData(false, false, false, nameof(PermitHome.EtcdKeys))]
-    [InlineData(false, false, true, nameof(PermitHome.Instance))]
-    [InlineData(false, true, false, nameof(PermitHome.KeyValues))]
-    [InlineData(false, true, true, nameof(PermitHome.KeyValues))]
-    [InlineData(true, false, false, nameof(PermitHome.EtcdKeys))]
-    [InlineData(true, false, true, nameof(PermitHome.EtcdKeys))]
-    [InlineData(true, true, false, nameof(PermitHome.EtcdKeys))]
-    [InlineData(true, true, true, nameof(PermitHome.EtcdKeys))]
-    public void A_partition_has_one_home(bool hasEtcdKey, bool hasMarker, bool isFull, string home) =>
-        Assert.Equal(home, $"{new PartitionFacts(hasEtcdKey, hasMarker, isFull).Home}");
+    [InlineData(false, false, true, nameof(PermitHome.EtcdKeys))]
+    [InlineData(false, true, false, nameof(PermitHome.Instance))]
+    [InlineData(false, true, true, nameof(PermitHome.Instance))]
+    [InlineData(true, false, false, nameof(PermitHome.KeyValues))]
+    [InlineData(true, false, true, nameof(PermitHome.Instance))]
+    [InlineData(true, true, false, nameof(PermitHome.KeyValues))]
+    [InlineData(true, true, true, nameof(PermitHome.Instance))]
+    public void A_partition_has_one_home(bool hasMarker, bool isFull, bool isDenied, string home)
+    {
+        Assert.Equal(home, $"{new PartitionFacts(HasEtcdKey: false, hasMarker, isFull, isDenied).Home}");
+        Assert.Equal(PermitHome.EtcdKeys, new PartitionFacts(HasEtcdKey: true, hasMarker, isFull, isDenied).Home);
+    }
 
     [Fact]
     public void A_flood_displaces_only_the_records_that_are_not_used()

@@ -38,7 +38,7 @@ internal sealed class CountTable(QuotaKeys keys)
     public RecentRecords Recent { get; } = new();
 
     /// <summary>Why this instance cannot use the key-value store although it needs it; otherwise null.</summary>
-    public string? KeyValuesProblem { get; set; }
+    public KeyValuesFailure? KeyValuesFailure { get; set; }
 
     /// <summary>The revision of the marker, even if it has ended; 0 if there is none.</summary>
     public long MarkerRevision => Find(keys.Overflow).Revision;
@@ -99,7 +99,7 @@ internal sealed class CountTable(QuotaKeys keys)
 
     /// <summary>Whether neither the etcd keys nor the key-value store take another partition.</summary>
     public bool IsFull(CountRule rule) =>
-        KeyValuesProblem is not null && Partitions >= Math.Min(FullFactor * FindCapacity(rule), FullMax);
+        KeyValuesFailure is not null && Partitions >= Math.Min(FullFactor * FindCapacity(rule), FullMax);
 
     /// <summary>Returns the number of partitions whose etcd key has permits that still count.</summary>
     public int CountActive(long now) => _partitions.Count(key => _records[key].Record.CountAt(now) > 0);

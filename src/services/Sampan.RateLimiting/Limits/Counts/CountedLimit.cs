@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using System.Threading.RateLimiting;
+using Sampan.MultiRaft.Abstractions;
 
 namespace Sampan.Limits.Counts;
 
@@ -38,14 +39,14 @@ internal sealed class CountedLimit
     /// <summary>Lets the key-value store count further partitions.</summary>
     public QuotaOverflow Overflow { get; }
 
-    /// <inheritdoc cref="CountTable.KeyValuesProblem"/>
+    /// <inheritdoc cref="CountTable.KeyValuesFailure"/>
     public string? KeyValuesProblem
     {
         get
         {
             lock (_gate)
             {
-                return _table.KeyValuesProblem;
+                return _table.KeyValuesFailure?.Reason;
             }
         }
     }
@@ -213,7 +214,17 @@ internal sealed class CountedLimit
     private async Task<bool> RunAsync(PermitStep step)
     {
         using var limit = new CancellationTokenSource(CountRule.RequestTime, _cluster.Time);
-        var isStored = await TryStoreAsync(step, limit.Token).ConfigureAwait(false);
+        var isStored = false;
+        try
+        {
+            isStored = await TryStoreAsync(step, limit.Token).ConfigureAwait(false);
+        }
+        catch (RaftException denial) when (denial.Code == RaftErrorCode.AccessDenied)
+        {
+            // The next step counts the same requests in this instance.
+            Overflow.NoticeDenial(denial);
+        }
+
         foreach (var request in step.Requests.Where(request =>
             isStored && _cluster.Time.GetElapsedTime(request.BeginTimestamp) <= CountRule.RequestTime))
         {

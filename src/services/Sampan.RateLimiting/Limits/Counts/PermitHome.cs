@@ -9,6 +9,6 @@ internal enum PermitHome
     /// <summary>In the key-value store.</summary>
     KeyValues,
 
-    /// <summary>In the memory of this instance, because the cluster has no room.</summary>
+    /// <summary>In the memory of this instance, because the cluster has no room that it may use.</summary>
     Instance,
 }

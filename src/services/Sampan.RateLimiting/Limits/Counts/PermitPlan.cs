@@ -34,7 +34,8 @@ internal sealed class PermitPlan
         _marker = table.FindMarker(now);
         _key = table.Keys.Of(partition);
         (_revision, _record) = table.Find(_key);
-        _home = new PartitionFacts(IsWhole || _revision != 0, _marker is not null, table.IsFull(rule)).Home;
+        var isDenied = table.KeyValuesFailure?.IsDenied == true;
+        _home = new PartitionFacts(IsWhole || _revision != 0, _marker is not null, table.IsFull(rule), isDenied).Home;
         _isCurrent = true;
         if (_home != PermitHome.EtcdKeys)
         {
@@ -80,7 +81,7 @@ internal sealed class PermitPlan
         }
 
         var end = _rule.EndOf(_now);
-        if (_home == PermitHome.KeyValues && _marker is { } marker && marker.End < end)
+        if (_home != PermitHome.EtcdKeys && _marker is { } marker && marker.End < end)
         {
             var extended = marker with { End = end + _rule.Reserve };
             var extension = new EtcdTransaction().Put(_table.Keys.Overflow, extended.ToJson(), _table.MarkerRevision);

@@ -39,6 +39,13 @@ internal sealed class QuotaOverflow(QuotaCluster cluster, CountTable table, Lock
         }
     }
 
+    /// <summary>Notes that a request was denied, and starts rounds until the permission is back.</summary>
+    public void NoticeDenial(RaftException denial)
+    {
+        Report(KeyValuesFailure.Of(denial));
+        _changed.Set();
+    }
+
     /// <summary>Runs the rounds until it is canceled.</summary>
     public async Task RunAsync(CancellationToken stop)
     {
@@ -95,12 +102,13 @@ internal sealed class QuotaOverflow(QuotaCluster cluster, CountTable table, Lock
             var reserve = rule().Reserve;
             if (table.FindMarker(now) is { } stored)
             {
-                return stored == _prepared ? null : new Round(stored, capacity, stored.End + reserve, Creation: null);
+                var isDone = stored == _prepared && table.KeyValuesFailure is null;
+                return isDone ? null : new Round(stored, capacity, stored.End + reserve, Creation: null);
             }
 
             if (table.CountActive(now) < capacity)
             {
-                table.KeyValuesProblem = null;
+                table.KeyValuesFailure = null;
                 return null;
             }
 
@@ -113,28 +121,31 @@ internal sealed class QuotaOverflow(QuotaCluster cluster, CountTable table, Lock
 
     private async Task<bool> CheckKeyValuesAsync(CancellationToken stop)
     {
-        string? problem = null;
         try
         {
             await cluster.KeyValues.CheckAsync(cluster.Prefix, stop).ConfigureAwait(false);
         }
         catch (RaftException failure)
         {
-            problem = $"{PlainText.Line(failure.Message).TrimEnd('.')}. It needs members of Sampan, and with users "
-                + "the permission that `sampan grant` gives.";
+            Report(KeyValuesFailure.Of(failure));
+            return false;
         }
 
+        Report(failure: null);
+        return true;
+    }
+
+    private void Report(KeyValuesFailure? failure)
+    {
         lock (gate)
         {
-            if (problem is not null && table.KeyValuesProblem is null)
+            if (failure is not null && table.KeyValuesFailure is null)
             {
-                Log.NoKeyValues(cluster.Logger, cluster.Name, problem);
+                Log.NoKeyValues(cluster.Logger, cluster.Name, failure.Reason);
             }
 
-            table.KeyValuesProblem = problem;
+            table.KeyValuesFailure = failure;
         }
-
-        return problem is null;
     }
 
     // Several instances can do this at once. Each skips what the others have written.
