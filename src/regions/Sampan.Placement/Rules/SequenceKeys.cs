@@ -20,10 +20,19 @@ internal static class SequenceKeys
     public static ReadOnlyMemory<byte> RecordOf(ReadOnlySpan<byte> sequence) =>
         (byte[])[.. All.Start.Span, .. sequence];
 
-    /// <summary>Returns the sequence of a range that has only its record; null for any other range.</summary>
-    public static KeyRange? SequenceOf(in KeyRange keys)
+    /// <summary>Returns the sequences of a range that has only records; null for any other range.</summary>
+    public static KeyRange? SequencesOf(in KeyRange records)
     {
-        var isOneKey = !keys.IsUnbounded && keys.End.Span is [.. var key, 0] && key.SequenceEqual(keys.Start.Span);
-        return isOneKey && All.Contains(keys.Start.Span) ? KeyRange.Of(keys.Start.Span[Prefix.Length..]) : null;
+        if (records.IsEmpty || !All.Contains(records.Start.Span) || EndsAfterAll(records))
+        {
+            return null;
+        }
+
+        var start = records.Start[Prefix.Length..];
+        return All.Contains(records.End.Span)
+            ? KeyRange.Between(start, records.End[Prefix.Length..])
+            : KeyRange.From(start);
     }
+
+    private static bool EndsAfterAll(in KeyRange keys) => keys.IsBeforeEnd(All.End.Span);
 }

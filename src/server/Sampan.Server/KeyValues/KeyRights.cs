@@ -109,9 +109,10 @@ internal sealed class KeyRights(GrpcUsers users, TimeProvider time)
             return $"{NeedsRoot}, because the keys below {OutboxKeys.Prefix} are the messages of writes";
         }
 
-        // The record of a sequence has the permissions of that sequence.
-        var keys = SequenceKeys.SequenceOf(wanted.Keys) ?? wanted.Keys;
-        return (wanted.IsWrite ? user.Writes : user.Reads).Covers(InEtcd(keys))
+        // The permissions of sequences also cover their records.
+        var permitted = wanted.IsWrite ? user.Writes : user.Reads;
+        var keys = SequenceKeys.SequencesOf(wanted.Keys) ?? wanted.Keys;
+        return permitted.Covers(InEtcd(keys)) || permitted.Covers(InEtcd(wanted.Keys))
             ? null
             : $"permission denied: the user may not {(wanted.IsWrite ? "write" : "read")} {Explain(keys)}";
     }

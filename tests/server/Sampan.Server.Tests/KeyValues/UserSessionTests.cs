@@ -198,6 +198,15 @@ public sealed class UserSessionTests : IDisposable
         await bob.KeyValues().NextAsync("bob/n");
         Assert.Equal(0, await bob.KeyValues().DeletePrefixAsync("bob/"));
         await Assert.ThrowsAsync<RaftException>(() => bob.KeyValues().GetAsync("sampan-sequence/alice/n").AsTask());
+        foreach (var prefix in (string[])["sampan-sequence/alice/", "sampan-sequence/bo", "sampan-sequence/"])
+        {
+            var denial = await Assert.ThrowsAsync<RaftException>(
+                async () => await bob.KeyValues().DeletePrefixAsync(prefix));
+            Assert.Equal(RaftErrorCode.AccessDenied, denial.Code);
+        }
+
+        Assert.Equal(1, await bob.KeyValues().DeletePrefixAsync("sampan-sequence/bob/"));
+        Assert.Equal(1, await bob.KeyValues().DeletePrefixAsync("bob/"));
     }
 
     [Theory]
