@@ -60,7 +60,9 @@ internal static class StoredRegions
                 one => $"region {one.Region}: version {one.Report?.Version}, keys [{one.Report?.Keys}]"),
             .. (await placement.ReadAsync(new ListDecisions())).Where(one => one.Number <= Decisions)
                 .Select(one => $"decision {one.Number} on region {one.Region}: {one.Text}"),
-            .. await client.KeyValues().ScanAsync(string.Empty)
+
+            // A snapshot would open a session, and so remove the stored one, which has ended by now.
+            .. await client.KeyValues().ScanAsync(string.Empty, ReadConsistency.PageByPage)
                 .Select(one => $"key {one.Key}: revision {one.Revision}, {one.Value}").ToListAsync(),
         ];
     }

@@ -13,6 +13,7 @@ internal sealed class OsFile : IFile
     private readonly SafeFileHandle _handle;
     private readonly string _path;
     private readonly bool _mayWrite;
+    private readonly bool _canSeek;
 
     /// <summary>Takes ownership of an unbuffered stream, and uses its handle.</summary>
     public OsFile(FileStream owner, string path, bool mayWrite)
@@ -21,6 +22,7 @@ internal sealed class OsFile : IFile
         _handle = owner.SafeFileHandle;
         _path = path;
         _mayWrite = mayWrite;
+        _canSeek = owner.CanSeek;
     }
 
     /// <inheritdoc/>
@@ -153,7 +155,7 @@ internal sealed class OsFile : IFile
     // After one failed lseek, the runtime takes the file for a pipe, and would ignore the offset of each call.
     private void ThrowIfUnseekable(string operation)
     {
-        if (!_owner.CanSeek)
+        if (!_canSeek)
         {
             throw new FileSystemException(FileFailure.Device, operation, _path, "the file does not support seeking");
         }

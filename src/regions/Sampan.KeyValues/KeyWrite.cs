@@ -156,7 +156,8 @@ public readonly record struct KeyWrite
             throw new ArgumentException(
                 $"Send adds the TopicPrefix \"{scope.TopicPrefix}\", but the topic \"{message.Topic}\" already begins "
                 + $"with it. If your code has added the prefix, pass \"{message.Topic[scope.TopicPrefix.Length..]}\". "
-                + $"Otherwise, state the full name with KeyWrite.SendWithoutPrefix(\"{topic}\", ...).");
+                + $"Otherwise, state the full name with KeyWrite.SendWithoutPrefix(\"{topic}\", ...).",
+                nameof(scope));
         }
 
         return Limits.CheckMessage(new(topic, message.Key, message.Value) { Headers = message.Headers }, nameof(scope));

@@ -182,6 +182,7 @@ public sealed class OffsetTests(Simulator simulator)
         site.Cluster.Flags.Remove("kafka-skip-offsets");
         site.Cluster.Members[0].Flags.Remove("kafka-skip-offsets");
         site.Admin.Start(site.Cluster.Members);
+        world.Await(() => site.Cluster.Members[0].Running is not null);
         Assert.Equal(0, site.Cluster.Members[0].Running!.Core.Queue.Options.SkippedOffsets);
         site.Write(1);
         Assert.Equal([jumped + 1], site.Read());

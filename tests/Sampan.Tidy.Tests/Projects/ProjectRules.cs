@@ -25,7 +25,7 @@ internal static class ProjectRules
         "Npgsql", "OpenTelemetry.Extensions.Hosting", "Consul", "Microsoft.EntityFrameworkCore.Sqlite",
         "Microsoft.Data.Sqlite",
         "Npgsql.EntityFrameworkCore.PostgreSQL", "Microsoft.AspNetCore.Mvc.Testing", "Aspire.Hosting.Testing",
-        "Aspire.Hosting.AppHost",
+        "Aspire.Hosting.AppHost", "Aspire.Hosting.Dotnet",
         "Microsoft.Extensions.Caching.Hybrid",
         "RabbitMQ.Client", "Streamiz.Kafka.Net", "MySqlConnector", "MySql.EntityFrameworkCore",
         "Microsoft.Orleans.Server", "Yarp.ReverseProxy", "Confluent.Kafka", "WolverineFx.Kafka",

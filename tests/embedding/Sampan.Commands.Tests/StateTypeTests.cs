@@ -47,6 +47,7 @@ public sealed partial class StateTypeTests
         AssertSame<IEnumerable<int>>(new List<int> { 2, 1 });
         AssertSame<IReadOnlyList<int>>(new List<int> { 2, 1 });
         AssertSame<ISet<int>>(new HashSet<int> { 2, 1 });
+        AssertSame<IReadOnlySet<int>>(new HashSet<int> { 2, 1 });
         AssertSame<IDictionary<string, int>>(new Dictionary<string, int> { ["a"] = 1 });
         AssertSame<IReadOnlyDictionary<string, int>>(new Dictionary<string, int> { ["a"] = 1 });
     }
@@ -128,7 +129,6 @@ public sealed partial class StateTypeTests
         AssertRefused<ConcurrentBag<int>>(Restored);
         AssertRefused<PriorityQueue<int, int>>(Restored);
         AssertRefused<BitArray>(Restored);
-        AssertRefused<IReadOnlySet<int>>(Restored);
         AssertRefused<FrozenSet<int>>(Restored);
         AssertRefused<FrozenDictionary<string, int>>(Restored);
         AssertRefused<ReadOnlyCollection<int>>(Restored);

@@ -29,18 +29,7 @@ public sealed class ValidatedOptionsTests(SharedClusters clusters) : IClassFixtu
         builder.WebHost.UseUrls("http://127.0.0.1:0");
         builder.Logging.ClearProviders().AddProvider(lines);
         builder.AddSampanServices("validated", options => options.LastGoodFile = string.Empty);
-        builder.Services.AddOptions<Payments>().BindConfiguration("Payments").ValidateDataAnnotations()
-            .PostConfigure(options => options.Retries = Math.Min(options.Retries, 10));
-        builder.Services.AddOptions<Bank>("east").Bind(builder.Configuration.GetSection("East"))
-            .Validate(bank => bank.Port != 13, "The port is unlucky.");
-        builder.Services.AddOptions<Bank>("unused").BindConfiguration("Unused").ValidateDataAnnotations();
-        builder.Services.Configure<Bank>("plain", builder.Configuration.GetSection("Plain"));
-        builder.Services.Configure<Pool>(builder.Configuration.GetSection("Pool")).AddSingleton<Capacity>();
-        builder.Services.AddOptions<Workers>().BindConfiguration("Workers")
-            .Validate<IOptionsMonitor<Pool>>((workers, pool) => workers.Count <= pool.CurrentValue.Size, "Too many.")
-            .Validate<Capacity>((workers, capacity) => workers.Count <= capacity.Size, "Too many.");
-        builder.Services.AddOptions<Asked>().Validate((Asked _, CancellationToken _) => Task.FromResult(true))
-            .ValidateOnStart();
+        AddOptions(builder);
         await using var application = builder.Build();
         await application.StartAsync();
         var payments = application.Services.GetRequiredService<IOptionsMonitor<Payments>>();
@@ -92,6 +81,22 @@ public sealed class ValidatedOptionsTests(SharedClusters clusters) : IClassFixtu
 
         bool IsOfRelease(string line) =>
             line.StartsWith($"release {release + 1} of validated", StringComparison.Ordinal);
+    }
+
+    private static void AddOptions(WebApplicationBuilder builder)
+    {
+        builder.Services.AddOptions<Payments>().BindConfiguration("Payments").ValidateDataAnnotations()
+            .PostConfigure(options => options.Retries = Math.Min(options.Retries, 10));
+        builder.Services.AddOptions<Bank>("east").Bind(builder.Configuration.GetSection("East"))
+            .Validate(bank => bank.Port != 13, "The port is unlucky.");
+        builder.Services.AddOptions<Bank>("unused").BindConfiguration("Unused").ValidateDataAnnotations();
+        builder.Services.Configure<Bank>("plain", builder.Configuration.GetSection("Plain"));
+        builder.Services.Configure<Pool>(builder.Configuration.GetSection("Pool")).AddSingleton<Capacity>();
+        builder.Services.AddOptions<Workers>().BindConfiguration("Workers")
+            .Validate<IOptionsMonitor<Pool>>((workers, pool) => workers.Count <= pool.CurrentValue.Size, "Too many.")
+            .Validate<Capacity>((workers, capacity) => workers.Count <= capacity.Size, "Too many.");
+        builder.Services.AddOptions<Asked>().Validate((Asked _, CancellationToken _) => Task.FromResult(true))
+            .ValidateOnStart();
     }
 
     [Theory]

@@ -104,7 +104,7 @@ public sealed partial class RecordReaderTests(SharedClusters clusters) : IClassF
 
     internal sealed record Sample
     {
-        public string Name { get; init; } = string.Empty;
+        public string Name { get; init; } = null!; // The reader must find that it is absent.
 
         public int Length => Name.Length;
 

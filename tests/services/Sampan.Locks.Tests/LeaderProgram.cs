@@ -80,7 +80,15 @@ internal sealed class LeaderProgram : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        await _host.StopAsync();
+        try
+        {
+            await _host.StopAsync();
+        }
+        catch (InvalidOperationException failure) when (failure == Work.Task.Exception?.InnerException)
+        {
+            // The host reports the failure that the test has caused.
+        }
+
         await ((IAsyncDisposable)_host).DisposeAsync();
     }
 

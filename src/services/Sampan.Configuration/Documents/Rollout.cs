@@ -10,12 +10,18 @@ internal sealed record Rollout
 {
     private const int Parts = 10_000;
 
+    /// <summary>Creates a rollout to all instances.</summary>
+    public Rollout() => Percent = 100;
+
+    /// <summary>Creates a rollout to some instances. A stored rollout without a percentage reaches none.</summary>
+    [JsonConstructor]
+    public Rollout(int percent) => Percent = percent;
+
     /// <summary>The release.</summary>
     public int Release { get; init; }
 
     /// <summary>The share of the instances, in percent.</summary>
-    [JsonRequired]
-    public int Percent { get; init; } = 100;
+    public int Percent { get; init; }
 
     /// <summary>The labels that an instance must have.</summary>
     public SortedDictionary<string, string> Labels { get; init => field = value ?? new(StringComparer.Ordinal); } =

@@ -21,7 +21,7 @@ internal sealed class PartitionWork(Func<ConsumeResult<byte[]?, byte[]?>, Action
     // Guards all other fields, and signals the end of each delivery.
     private readonly object _gate = new();
     private readonly CancellationTokenSource _leaving = new();
-    private readonly Dictionary<long, KeyLane> _lanes = [];
+    private readonly Dictionary<long, KeyQueue> _queues = [];
     private readonly PartitionMemory _memory = new();
     private readonly RereadPass _pass = new();
     private ConsumeResult<byte[]?, byte[]?>? _last;
@@ -41,7 +41,7 @@ internal sealed class PartitionWork(Func<ConsumeResult<byte[]?, byte[]?>, Action
         }
     }
 
-    private bool HasTooManyKeys => _memory.HoldsTooMany || _lanes.Count >= KeysMax;
+    private bool HasTooManyKeys => _memory.HoldsTooMany || _queues.Count >= KeysMax;
 
     /// <summary>Returns how far the partition is.</summary>
     public State GetState()
@@ -50,7 +50,7 @@ internal sealed class PartitionWork(Func<ConsumeResult<byte[]?, byte[]?>, Action
         {
             return new State(
                 _last is null ? null : FindDone(),
-                _lanes.Values.Any(lane => lane.IsBehind),
+                _queues.Values.Any(queue => queue.IsBehind),
                 _memory.Read.HasRoom && !HasTooManyKeys,
                 _memory.HoldsTooMany,
                 _memory.Read.Bytes + _memory.Reread.Bytes + _memory.Held.Bytes);
@@ -65,8 +65,8 @@ internal sealed class PartitionWork(Func<ConsumeResult<byte[]?, byte[]?>, Action
         {
             var last = _last ?? throw new InvalidOperationException("A partition without messages has no record.");
             var done = FindDone();
-            var keys = _lanes.Values
-                .Select(lane => new HoldRecord.OpenKey(lane.Key, (lane.First ?? _end).Offset, lane.EndOffset));
+            var keys = _queues.Values
+                .Select(queue => new HoldRecord.OpenKey(queue.Key, (queue.First ?? _end).Offset, queue.EndOffset));
             var record = new HoldRecord(committed, done.Offset, last.Offset.Value, HoldRecord.HashOf(last), [.. keys]);
             return (record, done);
         }
@@ -84,7 +84,7 @@ internal sealed class PartitionWork(Func<ConsumeResult<byte[]?, byte[]?>, Action
             foreach (var (key, firstOffset, endOffset) in record.Keys)
             {
                 var first = firstOffset == committed.Offset ? committed : new Position(firstOffset, Epoch: null);
-                _lanes[key] = new KeyLane(key, _memory) { Unread = first, EndOffset = endOffset };
+                _queues[key] = new KeyQueue(key, _memory) { Unread = first, EndOffset = endOffset };
             }
         }
     }
@@ -93,7 +93,7 @@ internal sealed class PartitionWork(Func<ConsumeResult<byte[]?, byte[]?>, Action
     public void Add(ConsumeResult<byte[]?, byte[]?> received)
     {
         var key = HoldRecord.KeyOf(received);
-        KeyLane? lane;
+        KeyQueue? queue;
         lock (_gate)
         {
             if (received.Offset.Value < _end.Offset)
@@ -102,14 +102,14 @@ internal sealed class PartitionWork(Func<ConsumeResult<byte[]?, byte[]?>, Action
             }
 
             SetLast(received);
-            if (!_lanes.TryGetValue(key, out lane))
+            if (!_queues.TryGetValue(key, out queue))
             {
-                _lanes[key] = lane = new KeyLane(key, _memory);
+                _queues[key] = queue = new KeyQueue(key, _memory);
             }
 
             // While earlier messages of the key are not in memory, this one is dropped too.
-            lane.EndOffset = _end.Offset;
-            if (lane.Unread is not null || !lane.Append(received, _memory.Read))
+            queue.EndOffset = _end.Offset;
+            if (queue.Unread is not null || !queue.Append(received, _memory.Read))
             {
                 return;
             }
@@ -117,7 +117,7 @@ internal sealed class PartitionWork(Func<ConsumeResult<byte[]?, byte[]?>, Action
             _running++;
         }
 
-        _ = RunAsync(lane, received);
+        _ = RunAsync(queue, received);
     }
 
     /// <summary>Drops the messages that wait behind failed ones, if other messages need their memory.</summary>
@@ -130,11 +130,11 @@ internal sealed class PartitionWork(Func<ConsumeResult<byte[]?, byte[]?>, Action
                 return;
             }
 
-            foreach (var lane in _lanes.Values.Where(lane => lane.IsHeld))
+            foreach (var queue in _queues.Values.Where(queue => queue.IsHeld))
             {
-                if (lane.MaybeDropWaiting())
+                if (queue.MaybeDropWaiting())
                 {
-                    _pass.Leave(lane);
+                    _pass.Leave(queue);
                 }
             }
         }
@@ -148,7 +148,7 @@ internal sealed class PartitionWork(Func<ConsumeResult<byte[]?, byte[]?>, Action
             SettlePass();
             if (_pass.Cursor is not null || (_memory.Reread.HasRoom && !_memory.HoldsTooMany))
             {
-                _pass.Plan(_lanes.Values);
+                _pass.Plan(_queues.Values);
             }
 
             return _pass.Cursor?.Offset;
@@ -159,7 +159,7 @@ internal sealed class PartitionWork(Func<ConsumeResult<byte[]?, byte[]?>, Action
     public bool AddReread(ConsumeResult<byte[]?, byte[]?> received)
     {
         var position = Position.Of(received.TopicPartitionOffset);
-        KeyLane? lane;
+        KeyQueue? queue;
         lock (_gate)
         {
             if (!CanReread(position))
@@ -174,8 +174,8 @@ internal sealed class PartitionWork(Func<ConsumeResult<byte[]?, byte[]?>, Action
                 return true;
             }
 
-            lane = _lanes.GetValueOrDefault(HoldRecord.KeyOf(received));
-            if (!_pass.Pass(position, lane) || lane?.Append(received, _memory.Reread) != true)
+            queue = _queues.GetValueOrDefault(HoldRecord.KeyOf(received));
+            if (!_pass.Pass(position, queue) || queue?.Append(received, _memory.Reread) != true)
             {
                 return true;
             }
@@ -183,7 +183,7 @@ internal sealed class PartitionWork(Func<ConsumeResult<byte[]?, byte[]?>, Action
             _running++;
         }
 
-        _ = RunAsync(lane, received);
+        _ = RunAsync(queue, received);
         return true;
     }
 
@@ -232,7 +232,7 @@ internal sealed class PartitionWork(Func<ConsumeResult<byte[]?, byte[]?>, Action
     /// <inheritdoc/>
     public void Dispose() => _leaving.Dispose();
 
-    private Position FindDone() => _lanes.Values.MinBy(lane => (lane.First ?? _end).Offset)?.First ?? _end;
+    private Position FindDone() => _queues.Values.MinBy(queue => (queue.First ?? _end).Offset)?.First ?? _end;
 
     private void SetLast(ConsumeResult<byte[]?, byte[]?> received)
     {
@@ -244,9 +244,9 @@ internal sealed class PartitionWork(Func<ConsumeResult<byte[]?, byte[]?>, Action
     private void Rewind(Position position)
     {
         _pass.End();
-        foreach (var lane in _lanes.Values)
+        foreach (var queue in _queues.Values)
         {
-            lane.Rewind(position);
+            queue.Rewind(position);
         }
     }
 
@@ -265,58 +265,58 @@ internal sealed class PartitionWork(Func<ConsumeResult<byte[]?, byte[]?>, Action
 
     private void SettlePass()
     {
-        foreach (var lane in _pass.Settle())
+        foreach (var queue in _pass.Settle())
         {
-            lane.DelayedUntil = _end.Offset;
-            ForgetIfDone(lane);
+            queue.DelayedUntil = _end.Offset;
+            ForgetIfDone(queue);
         }
     }
 
-    private void ForgetIfDone(KeyLane lane)
+    private void ForgetIfDone(KeyQueue queue)
     {
-        if (lane.First is null)
+        if (queue.First is null)
         {
-            _lanes.Remove(lane.Key);
+            _queues.Remove(queue.Key);
         }
     }
 
-    private async Task RunAsync(KeyLane lane, ConsumeResult<byte[]?, byte[]?> first)
+    private async Task RunAsync(KeyQueue queue, ConsumeResult<byte[]?, byte[]?> first)
     {
-        Action hold = () => Hold(lane);
+        Action hold = () => Hold(queue);
         for (var next = first; next is not null;)
         {
             var failure = await Failures.OfAsync(deliver(next, hold, _leaving.Token)).ConfigureAwait(false);
-            next = EndDelivery(lane, failure);
+            next = EndDelivery(queue, failure);
         }
     }
 
-    private void Hold(KeyLane lane)
+    private void Hold(KeyQueue queue)
     {
         lock (_gate)
         {
-            lane.Hold();
+            queue.Hold();
         }
     }
 
     // Returns the next message of the key. An abandoned message stays the current one, so its key cannot continue.
-    private ConsumeResult<byte[]?, byte[]?>? EndDelivery(KeyLane lane, Exception? failure)
+    private ConsumeResult<byte[]?, byte[]?>? EndDelivery(KeyQueue queue, Exception? failure)
     {
         lock (_gate)
         {
             if (failure is null)
             {
-                if (lane.IsHeld)
+                if (queue.IsHeld)
                 {
-                    lane.DelayedUntil = _end.Offset;
+                    queue.DelayedUntil = _end.Offset;
                 }
 
-                lane.Complete();
-                if (lane.Current is { } next)
+                queue.Complete();
+                if (queue.Current is { } next)
                 {
                     return next;
                 }
 
-                ForgetIfDone(lane);
+                ForgetIfDone(queue);
             }
             else if (failure is not OperationCanceledException)
             {

@@ -17,38 +17,38 @@ internal sealed class RereadPass
     // One key with a long backlog leaves memory for the other keys that catch up.
     private const int KeyBytesMax = PartitionMemory.BytesMax / 4;
 
-    private readonly HashSet<KeyLane> _followers = [];
+    private readonly HashSet<KeyQueue> _followers = [];
 
     /// <summary>The position of the next message to read; null if no pass runs.</summary>
     public Position? Cursor { get; private set; }
 
     /// <summary>Adds the keys that can take messages now, and begins or ends the pass.</summary>
-    public void Plan(IEnumerable<KeyLane> lanes)
+    public void Plan(IEnumerable<KeyQueue> queues)
     {
-        _followers.RemoveWhere(lane => lane.IsHeld);
+        _followers.RemoveWhere(queue => queue.IsHeld);
         var firstOffset = _followers.Count == 0 ? 0 : Cursor?.Offset;
-        _followers.UnionWith(
-            lanes.Where(lane => lane.Unread?.Offset >= firstOffset && !lane.IsHeld && lane.Bytes <= KeyBytesMax / 2));
-        Cursor = _followers.MinBy(lane => lane.Unread?.Offset)?.Unread;
+        _followers.UnionWith(queues.Where(
+            queue => queue.Unread?.Offset >= firstOffset && !queue.IsHeld && queue.Bytes <= KeyBytesMax / 2));
+        Cursor = _followers.MinBy(queue => queue.Unread?.Offset)?.Unread;
     }
 
     /// <summary>Moves the cursor past a message. Returns whether its key, if it is open, takes the message.</summary>
-    public bool Pass(Position message, KeyLane? lane)
+    public bool Pass(Position message, KeyQueue? queue)
     {
         Cursor = message with { Offset = message.Offset + 1 };
-        if (lane is null || !_followers.Contains(lane) || message.Offset < lane.Unread?.Offset)
+        if (queue is null || !_followers.Contains(queue) || message.Offset < queue.Unread?.Offset)
         {
             return false;
         }
 
-        if (lane.IsHeld || lane.Bytes >= KeyBytesMax)
+        if (queue.IsHeld || queue.Bytes >= KeyBytesMax)
         {
-            lane.Unread = message;
-            Leave(lane);
+            queue.Unread = message;
+            Leave(queue);
             return false;
         }
 
-        lane.Unread = Cursor;
+        queue.Unread = Cursor;
         return true;
     }
 
@@ -62,25 +62,25 @@ internal sealed class RereadPass
     }
 
     /// <summary>Tells the followers how far the pass has come. Returns those that have all their messages.</summary>
-    public List<KeyLane> Settle()
+    public List<KeyQueue> Settle()
     {
-        foreach (var lane in _followers.Where(lane => lane.Unread?.Offset < Cursor?.Offset))
+        foreach (var queue in _followers.Where(queue => queue.Unread?.Offset < Cursor?.Offset))
         {
-            lane.Unread = Cursor;
+            queue.Unread = Cursor;
         }
 
-        var complete = _followers.Where(lane => lane.Unread?.Offset >= lane.EndOffset).ToList();
-        foreach (var lane in complete)
+        var complete = _followers.Where(queue => queue.Unread?.Offset >= queue.EndOffset).ToList();
+        foreach (var queue in complete)
         {
-            lane.Unread = null;
-            Leave(lane);
+            queue.Unread = null;
+            Leave(queue);
         }
 
         return complete;
     }
 
     /// <summary>Lets a key wait for a later pass.</summary>
-    public void Leave(KeyLane lane) => _followers.Remove(lane);
+    public void Leave(KeyQueue queue) => _followers.Remove(queue);
 
     /// <summary>Lets all keys wait for a later pass.</summary>
     public void End()

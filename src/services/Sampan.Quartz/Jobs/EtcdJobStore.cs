@@ -1,8 +1,6 @@
 using Quartz;
 using Quartz.Extensibility;
-using Sampan.Claims;
 using Sampan.Connections;
-using Sampan.Earlier;
 using Sampan.JobHistories;
 using Sampan.JobStorage;
 using Sampan.JobTenants;
@@ -35,6 +33,7 @@ internal sealed partial class EtcdJobStore : IJobStore, IDisposable
     private readonly JobEndings _endings;
     private readonly JobHistory _history;
     private readonly RunReports _reports;
+    private readonly ScheduleOpening _opening;
     private readonly CancellationTokenSource _stop = new();
     private readonly BackgroundLoops _loops;
 
@@ -55,6 +54,7 @@ internal sealed partial class EtcdJobStore : IJobStore, IDisposable
         _history = new JobHistory(connection, _jobs, scheduler.Time, logger);
         var alarms = options.RaiseAlarms ? new JobAlarms(connection, scheduler.Start, logger) : null;
         _reports = new RunReports(_jobs, _history, alarms, connection.Meter);
+        _opening = new ScheduleOpening(connection, scheduler, _jobs);
         var held = new HeldTriggers(alarms, options.MisfireThreshold, _time);
         _node = new JobNode(_jobs, session, _running, _reports, held, _time, scheduler);
         _misfires = new Misfires(options.MisfireThreshold, _time);
@@ -95,7 +95,7 @@ internal sealed partial class EtcdJobStore : IJobStore, IDisposable
         var isOpen = false;
         try
         {
-            await ClaimAndOpenAsync(cancellationToken).ConfigureAwait(false);
+            await _opening.ClaimAndOpenAsync(cancellationToken).ConfigureAwait(false);
             isOpen = true;
         }
         catch (EtcdException exception) when (exception.IsRetryable)
@@ -171,17 +171,6 @@ internal sealed partial class EtcdJobStore : IJobStore, IDisposable
     public TimeSpan GetAcquireRetryDelay(int failureCount) =>
         TimeSpan.FromMilliseconds(Math.Min(50 * Math.Pow(2, Math.Min(failureCount, 10)), 2_000));
 
-    // Finds the keys of the scheduler, and checks that they can be read.
-    private async Task OpenAsync(CancellationToken cancellation)
-    {
-        var scheduler = new DefaultScheduler(_connection, _scheduler.Name, _scheduler.Json);
-        _jobs.Use(_scheduler.Start.NamedBy is { } host
-            ? await scheduler.FindAsync(host, cancellation).ConfigureAwait(false)
-            : await scheduler.FindStatedAsync(_scheduler.Application, cancellation).ConfigureAwait(false));
-        _scheduler.Start.StoredName = _jobs.Paths.Scheduler;
-        await _connection.ReadAsync(EtcdRange.Key(_jobs.Paths.Prefix), cancellation).ConfigureAwait(false);
-    }
-
     private async Task FollowAsync(bool isOpen, CancellationToken stop)
     {
         var delay = new RetryDelay(_time);
@@ -190,7 +179,7 @@ internal sealed partial class EtcdJobStore : IJobStore, IDisposable
             await delay.WaitAsync(stop).ConfigureAwait(false);
             try
             {
-                await ClaimAndOpenAsync(stop).ConfigureAwait(false);
+                await _opening.ClaimAndOpenAsync(stop).ConfigureAwait(false);
                 isOpen = true;
             }
             catch (EtcdException exception)
@@ -211,28 +200,6 @@ internal sealed partial class EtcdJobStore : IJobStore, IDisposable
                 _wakeUp.Update();
             },
             stop).ConfigureAwait(false);
-    }
-
-    // The choice of the keys depends on what the user may read. A role can also allow only the name of version 0.4.
-    private async Task ClaimAndOpenAsync(CancellationToken cancellation)
-    {
-        var own = new DeclaredName(DeclaredName.Scheduler, _scheduler.Name);
-        var isAllowed = await _scheduler.Claims.TryClaimAsync(own, cancellation).ConfigureAwait(false);
-        try
-        {
-            await OpenAsync(cancellation).ConfigureAwait(false);
-        }
-        catch (EtcdException denial) when (!isAllowed && denial.IsAccessDenied)
-        {
-            throw _scheduler.Claims.RefusalOf([own]);
-        }
-
-        // The user may read the chosen keys now, and this claim keeps them when authentication is enabled.
-        var stored = own with { Name = _jobs.Paths.Scheduler };
-        if (stored != own)
-        {
-            await _scheduler.Claims.TryClaimAsync(stored, cancellation).ConfigureAwait(false);
-        }
     }
 
     private ValueTask SetActive(bool isActive)

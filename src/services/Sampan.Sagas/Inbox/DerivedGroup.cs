@@ -13,7 +13,7 @@ namespace Sampan.Inbox;
 internal sealed record DerivedGroup(string Topic, string Group, string Handler, string TopicPrefix)
 {
     /// <summary>What an inbox does with the group.</summary>
-    public enum Verdict
+    public enum Outcome
     {
         /// <summary>The group is recorded already.</summary>
         Accept = 0,
@@ -32,14 +32,14 @@ internal sealed record DerivedGroup(string Topic, string Group, string Handler, 
     /// <param name="isRecorded">Whether the handler is recorded with this group.</param>
     /// <param name="hasOther">Whether the handler is recorded with another group.</param>
     /// <param name="hasMessages">Whether the inbox has messages of this group, which therefore is not new.</param>
-    public static Verdict Decide(bool isRecorded, bool hasOther, bool hasMessages)
+    public static Outcome Decide(bool isRecorded, bool hasOther, bool hasMessages)
     {
         if (isRecorded)
         {
-            return Verdict.Accept;
+            return Outcome.Accept;
         }
 
-        return hasOther && !hasMessages ? Verdict.Refuse : Verdict.Record;
+        return hasOther && !hasMessages ? Outcome.Refuse : Outcome.Record;
     }
 
     /// <summary>Returns whether the inbox must record the group. Throws if it must refuse it.</summary>
@@ -51,7 +51,7 @@ internal sealed record DerivedGroup(string Topic, string Group, string Handler, 
         var hasOther = recorded.Any(one => !string.Equals(one, Group, StringComparison.Ordinal));
         var isOld = hasOther && !isRecorded && await hasMessages().ConfigureAwait(false);
         var verdict = Decide(isRecorded, hasOther, isOld);
-        if (verdict == Verdict.Refuse)
+        if (verdict == Outcome.Refuse)
         {
             var earlier = Stated(recorded[0]);
             throw new RenamedServiceException(
@@ -61,7 +61,7 @@ internal sealed record DerivedGroup(string Topic, string Group, string Handler, 
                 + $".Group(\"{Stated(Group)}\").");
         }
 
-        return verdict == Verdict.Record;
+        return verdict == Outcome.Record;
     }
 
     // Returns the name of a group as the application would state it.

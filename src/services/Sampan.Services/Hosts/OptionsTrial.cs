@@ -25,7 +25,7 @@ internal sealed class OptionsTrial
         {
             if (services[i].ImplementationType == typeof(OptionsMonitor<>))
             {
-                services[i] = new ServiceDescriptor(services[i].ServiceType, typeof(Monitor<>), services[i].Lifetime);
+                services[i] = new(services[i].ServiceType, typeof(TrialMonitor<>), services[i].Lifetime);
             }
         }
     }
@@ -57,7 +57,7 @@ internal sealed class OptionsTrial
     }
 
     /// <summary>Differs from its base class only on a thread that runs a trial.</summary>
-    internal sealed class Monitor<[DynamicallyAccessedMembers(Constructor)] T>(
+    internal sealed class TrialMonitor<[DynamicallyAccessedMembers(Constructor)] T>(
         IOptionsFactory<T> factory,
         IEnumerable<IOptionsChangeTokenSource<T>> sources,
         IOptionsMonitorCache<T> cache,

@@ -6,7 +6,7 @@ namespace Sampan.Messaging;
 /// The open messages of one key: first those in memory, and then those that must be read again. The lock of its
 /// <see cref="PartitionWork"/> guards it.
 /// </summary>
-internal sealed class KeyLane(long key, PartitionMemory memory)
+internal sealed class KeyQueue(long key, PartitionMemory memory)
 {
     // About what the objects and tasks of a waiting message need.
     private const int OverheadBytes = 1024;
