@@ -1,3 +1,4 @@
+using Sampan.MultiRaft.Abstractions;
 using Sampan.Placement;
 using Sampan.Placement.Queries;
 

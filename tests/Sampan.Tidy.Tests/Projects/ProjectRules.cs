@@ -27,7 +27,7 @@ internal static class ProjectRules
         "Npgsql.EntityFrameworkCore.PostgreSQL", "Microsoft.AspNetCore.Mvc.Testing", "Aspire.Hosting.Testing",
         "Aspire.Hosting.AppHost", "Aspire.Hosting.Dotnet",
         "Microsoft.Extensions.Caching.Hybrid",
-        "RabbitMQ.Client", "Streamiz.Kafka.Net", "MySqlConnector", "MySql.EntityFrameworkCore",
+        "RabbitMQ.Client", "Streamiz.Kafka.Net", "MySqlConnector", "Microting.EntityFrameworkCore.MySql",
         "Microsoft.Orleans.Server", "Yarp.ReverseProxy", "Confluent.Kafka", "WolverineFx.Kafka",
         "WolverineFx.EntityFrameworkCore", "WolverineFx.Postgresql", "WolverineFx.RuntimeCompilation",
     ];

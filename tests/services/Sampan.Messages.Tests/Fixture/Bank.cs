@@ -101,7 +101,9 @@ internal sealed class Bank(Access access, string connectionString)
 
     public DbContextOptionsBuilder Configure(DbContextOptionsBuilder options, bool retries) =>
         IsSqlite ? options.UseSqlite(connectionString)
-        : IsMySql ? options.UseMySQL(connectionString)
+        : IsMySql ? options.UseMySql(connectionString, ServerVersion.Parse(access < Access.MySqlConnection
+            ? "10.11.0-mariadb"
+            : "9.6.0-mysql"))
         : options.UseNpgsql(connectionString, npgsql => _ = retries
             ? npgsql.EnableRetryOnFailure(5, TimeSpan.Zero, errorCodesToAdd: null)
             : npgsql);

@@ -3,7 +3,7 @@ using Sampan.TestSupport.Processes;
 
 namespace Sampan.Messages.Tests.Fixture;
 
-/// <summary>MariaDB or MySQL without passwords, on loopback. Its folder is deleted at the end.</summary>
+/// <summary>MariaDB or MySQL without passwords, on a socket in its own folder, which is deleted at the end.</summary>
 internal sealed class MySqlServer(bool isMariaDb) : IDisposable
 {
     private const string MariaDb = "/usr/sbin/mariadbd";
@@ -12,9 +12,6 @@ internal sealed class MySqlServer(bool isMariaDb) : IDisposable
         Path.Combine(RepositoryRoot.Path, "artifacts", "peers", "mysql", "bin", "mysqld");
 
     private readonly string _folder = Directory.CreateTempSubdirectory("mysql-").FullName;
-
-    // MySql.Data cannot connect to a Unix socket.
-    private readonly int _port = Ports.Take(1)[0];
     private ChildProcess? _process;
     private Task? _ready;
 
@@ -26,8 +23,7 @@ internal sealed class MySqlServer(bool isMariaDb) : IDisposable
     {
         await (_ready ??= StartAsync());
         await MySqlConnector.MySqlConnection.ClearAllPoolsAsync();
-        await MySql.Data.MySqlClient.MySqlConnection.ClearAllPoolsAsync();
-        var server = $"Server=127.0.0.1;Port={_port};User ID=root;SslMode=Disabled;AllowPublicKeyRetrieval=true";
+        var server = $"Server={_folder}/socket;Protocol=Unix;User ID=root;SslMode=None";
         await new Bank(Access.MySqlConnection, server).ExecuteAsync($"create database {name}");
         return $"{server};Database={name}";
     }
@@ -47,10 +43,9 @@ internal sealed class MySqlServer(bool isMariaDb) : IDisposable
             $"--user={Environment.UserName}",
             $"--datadir={Directory.CreateDirectory($"{_folder}/data").FullName}",
             $"--socket={_folder}/socket",
-            "--bind-address=127.0.0.1",
-            $"--port={_port}",
+            "--skip-networking",
             "--skip-log-bin",
-            "--back-log=150", // A pool opens 100 connections at once.
+            "--back-log=150", // A pool opens 100 connections at once, and a Unix socket refuses what exceeds this.
             "--sql-mode=ANSI_QUOTES,STRICT_TRANS_TABLES",
             "--default-time-zone=+08:00",
             "--innodb-flush-log-at-trx-commit=0",
