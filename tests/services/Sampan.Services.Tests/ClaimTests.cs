@@ -161,6 +161,21 @@ public sealed class ClaimTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
+    public async Task A_role_that_allows_the_jobs_without_their_history_keeps_working()
+    {
+        await StartWithUsersAsync(("billing", null));
+        var root = await LogInAsRootAsync();
+        await Store.CallAsync<AuthRoleAddRequest, AuthRoleAddResponse>(new() { Name = "own" }, root);
+        await Store.CallAsync<AuthUserGrantRoleRequest, AuthUserGrantRoleResponse>(
+            new() { User = "billing", Role = "own" }, root);
+        await PermitAsync("own", "/sampan/jobs/reports/");
+
+        var host = await StartAsync("billing", services => AddScheduler(services, "reports"));
+
+        await host.Services.GetRequiredService<Probe>().NextAsync();
+    }
+
+    [Fact]
     public async Task A_refusal_after_the_start_stops_the_application()
     {
         var host = await StartAsync("billing", services => services.AddLeaderService<Leader>("invoices"));

@@ -122,10 +122,13 @@ public sealed class SamplePackages : IAsyncLifetime
         var copy = CopyOf($"../{project}", $"{folder}/{project}");
         File.Delete($"{folder}/global.json");
         var framework = XDocument.Load($"{folder}/Directory.Build.props").Descendants("TargetFramework").Single().Value;
+        var projectFile = Directory.GetFiles(copy, "*.csproj").Single();
+        var document = XDocument.Load(projectFile);
+        document.Descendants("TargetFramework").Single().Value = framework;
+        await File.WriteAllTextAsync(projectFile, $"{document}");
         await ChildProcess.OutputOfAsync(
             "dotnet", "publish", copy, "-c", "Release", "-v", "q", "-m:1", "-o", $"{copy}/program",
-            "--use-current-runtime", "--self-contained", $"-p:TargetFramework={framework}",
-            "-p:RunAnalyzers=false", "-p:TreatWarningsAsErrors=false");
+            "--use-current-runtime", "--self-contained", "-p:RunAnalyzers=false", "-p:TreatWarningsAsErrors=false");
         return $"{copy}/program";
     }
 

@@ -59,15 +59,8 @@ internal sealed class NameClaims(EtcdConnection cluster, NameScope scope)
         var denied = new List<DeclaredName>();
         foreach (var name in wanted)
         {
-            try
-            {
-                // The leader grants one prefix at a time, and can fail in between.
-                foreach (var prefix in name.PrefixesIn(cluster.Root))
-                {
-                    await cluster.ReadAsync(EtcdRange.Key(prefix), stop).ConfigureAwait(false);
-                }
-            }
-            catch (EtcdException denial) when (denial.Code is StatusCode.PermissionDenied)
+            // The leader grants one prefix at a time, and can fail in between.
+            if (await CountAllowedAsync(name, stop).ConfigureAwait(false) < name.PrefixesIn(cluster.Root).Length)
             {
                 denied.Add(name);
             }
@@ -124,7 +117,7 @@ internal sealed class NameClaims(EtcdConnection cluster, NameScope scope)
         var lease = await cluster.GrantLeaseAsync(_grantTime, stop).ConfigureAwait(false);
         if (!await TryWriteAsync(denied, lease, stop).ConfigureAwait(false))
         {
-            return denied;
+            return await FindUnusableAsync(denied, stop).ConfigureAwait(false);
         }
 
         var begun = cluster.Time.GetTimestamp();
@@ -136,6 +129,40 @@ internal sealed class NameClaims(EtcdConnection cluster, NameScope scope)
         }
 
         return denied;
+    }
+
+    // A role that was written by hand can allow only the keys that its application uses, such as jobs without history.
+    private async Task<List<DeclaredName>> FindUnusableAsync(List<DeclaredName> denied, CancellationToken stop)
+    {
+        var unusable = new List<DeclaredName>();
+        foreach (var name in denied)
+        {
+            if (await CountAllowedAsync(name, stop).ConfigureAwait(false) == 0)
+            {
+                unusable.Add(name);
+            }
+        }
+
+        return unusable;
+    }
+
+    private async Task<int> CountAllowedAsync(DeclaredName name, CancellationToken stop)
+    {
+        var allowed = 0;
+        foreach (var prefix in name.PrefixesIn(cluster.Root))
+        {
+            try
+            {
+                await cluster.ReadAsync(EtcdRange.Key(prefix), stop).ConfigureAwait(false);
+                allowed++;
+            }
+            catch (EtcdException denial) when (denial.Code is StatusCode.PermissionDenied)
+            {
+                // The prefix does not count.
+            }
+        }
+
+        return allowed;
     }
 
     // Returns false if the application cannot claim, as with a role that was written by hand.

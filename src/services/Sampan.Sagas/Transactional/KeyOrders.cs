@@ -64,11 +64,19 @@ internal sealed class KeyOrders(IServiceProvider services, string inboxPrefix) :
     }
 
     /// <inheritdoc/>
-    protected override Task ExecuteAsync(CancellationToken stoppingToken)
+    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
         var sagas = _root is null ? [] : services.GetServices<SagaDefinition>();
         var workers = Enumerable.Range(0, ConcurrencyMax).Select(_ => FollowCommitsAsync(stoppingToken));
-        return Task.WhenAll(sagas.Select(saga => ScanAsync(saga.Name, stoppingToken)).Concat(workers));
+        try
+        {
+            await Task.WhenAll(sagas.Select(saga => ScanAsync(saga.Name, stoppingToken)).Concat(workers))
+                .ConfigureAwait(false);
+        }
+        catch (OperationCanceledException) when (stoppingToken.IsCancellationRequested)
+        {
+            // The scan of another instance finds the orders that remain.
+        }
     }
 
     private static string Escape(string? part) => Uri.EscapeDataString(part ?? string.Empty);
