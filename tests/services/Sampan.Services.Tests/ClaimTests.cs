@@ -172,7 +172,8 @@ public sealed class ClaimTests : IAsyncLifetime, IDisposable
 
         var host = await StartAsync("billing", services => AddScheduler(services, "reports"));
 
-        await host.Services.GetRequiredService<Probe>().NextAsync();
+        var scheduler = await host.Services.GetRequiredService<ISchedulerFactory>().GetScheduler();
+        Assert.NotNull(await scheduler.GetTrigger(new TriggerKey("report")));
     }
 
     [Fact]
