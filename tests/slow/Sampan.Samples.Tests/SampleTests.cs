@@ -192,6 +192,7 @@ public sealed class SampleTests(SamplePackages packages) : IDisposable
     [
         "--environment", "Cluster",
         .. Enumerable.Range(1, count).Select(store => $"--Sampan:Stores:{store}=127.0.0.1:{_ports[store + 3]}"),
+        .. Enumerable.Range(1, count).Select(store => $"--Sampan:Founders:{store - 1}={store}"),
     ];
 
     private async Task<SampleProcess> StartAsync(string sample, int store, params string[] arguments)

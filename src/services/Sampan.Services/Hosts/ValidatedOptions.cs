@@ -18,6 +18,9 @@ internal sealed class ValidatedOptions(IServiceCollection registered, IServicePr
 {
     private const string Reflects = "Creates the options of the application, whose types are not known here.";
 
+    // WebApplicationFactory stops its host twice, and the services can be disposed in between.
+    private readonly IConfigurationRoot? _configuration = services.GetService<IConfiguration>() as IConfigurationRoot;
+
     /// <summary>Adds it to the services of an application.</summary>
     public static void AddTo(IServiceCollection registered)
     {
@@ -51,7 +54,7 @@ internal sealed class ValidatedOptions(IServiceCollection registered, IServicePr
 
     private void Use(List<ProgramCheck> checks)
     {
-        var sources = (services.GetService<IConfiguration>() as IConfigurationRoot)?.Providers ?? [];
+        var sources = _configuration?.Providers ?? [];
         foreach (var source in sources.OfType<SampanConfigurationProvider>())
         {
             source.ProgramChecks = checks;
