@@ -275,6 +275,7 @@ internal sealed class Service : ISkippedMessages, IHandovers, IHoldRecords, IDis
     {
         public bool IsDisposed { get; private set; }
 
+        // Delays and time limits set their timers once. A life must fail if delivery begins to change one.
         public bool Change(TimeSpan dueTime, TimeSpan period) => throw new NotSupportedException();
 
         public void Dispose() => IsDisposed = true;

@@ -25,8 +25,12 @@ internal sealed class AlarmFile
     private bool _isWrong;
 
     /// <summary>Creates it for a file and the roots whose receivers it changes.</summary>
-    public AlarmFile(string path, WatchedRoots roots, ILogger logger) =>
-        (_path, _roots, _logger) = (path, roots, logger);
+    public AlarmFile(string path, WatchedRoots roots, ILogger logger)
+    {
+        _path = path;
+        _roots = roots;
+        _logger = logger;
+    }
 
     /// <summary>Reads the file at the start. Throws a <see cref="ServerFailedException"/> if it is wrong.</summary>
     public void Open()

@@ -112,9 +112,13 @@ internal sealed class KeyRights(GrpcUsers users, TimeProvider time)
         // The permissions of sequences also cover their records.
         var permitted = wanted.IsWrite ? user.Writes : user.Reads;
         var keys = SequenceKeys.SequencesOf(wanted.Keys) ?? wanted.Keys;
-        return permitted.Covers(InEtcd(keys)) || permitted.Covers(InEtcd(wanted.Keys))
-            ? null
-            : $"permission denied: the user may not {(wanted.IsWrite ? "write" : "read")} {Explain(keys)}";
+        if (permitted.Covers(InEtcd(keys)) || permitted.Covers(InEtcd(wanted.Keys)))
+        {
+            return null;
+        }
+
+        var action = wanted.IsWrite ? "write" : "read";
+        return $"permission denied: the user may not {action} {Explain(keys)}";
     }
 
     private static string? ObjectionToTopics(AuthUser user, ReadOnlyMemory<byte> request) =>

@@ -85,9 +85,17 @@ internal static class UserFiles
             Locks = [.. values["--lock"]],
             TopicPrefix = values["--topic-prefix"].LastOrDefault(string.Empty),
         };
-        return rights.FindMistake() is { } mistake ? throw Wrong(mistake)
-            : users.Contains(rights.User, StringComparer.Ordinal) ? rights
-            : throw Wrong($"there is no password file {PlainText.Name(rights.User)}");
+        if (rights.FindMistake() is { } mistake)
+        {
+            throw Wrong(mistake);
+        }
+
+        if (!users.Contains(rights.User, StringComparer.Ordinal))
+        {
+            throw Wrong($"there is no password file {PlainText.Name(rights.User)}");
+        }
+
+        return rights;
 
         InvalidDataException Wrong(string reason) => new($"{PlainText.Name(file)}: {reason.TrimEnd('.')}");
     }

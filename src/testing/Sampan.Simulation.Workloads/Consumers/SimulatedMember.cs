@@ -75,7 +75,9 @@ internal sealed class SimulatedMember(ConsumerWorkload workload, string? instanc
         {
             // Each assignment is another one, so that two of the same generation conflict.
             var (members, shift) = (answer.Members, prng.NextBelow(100));
-            (_id, Generation, _assignments) = (answer.MemberId, answer.Generation, [with(StringComparer.Ordinal)]);
+            _id = answer.MemberId;
+            Generation = answer.Generation;
+            _assignments = [with(StringComparer.Ordinal)];
             for (var i = 0; i < members.Count; i++)
             {
                 _assignments[members[i].Id] = [.. Enumerable.Range(0, GenerationChecker.Partitions)

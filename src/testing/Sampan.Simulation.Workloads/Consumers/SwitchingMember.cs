@@ -133,7 +133,10 @@ internal sealed class SwitchingMember(ConsumerWorkload workload, string? instanc
         Send((host, then) => host.Ask((one, ticket, now) => one.Join(ticket, request, now), then), answer =>
         {
             // A partition that another member still has is assigned in the next rebalance.
-            (Id, Epoch, _mustJoin, _sync) = (answer.MemberId, answer.Generation, false, [with(StringComparer.Ordinal)]);
+            Id = answer.MemberId;
+            Epoch = answer.Generation;
+            _mustJoin = false;
+            _sync = [with(StringComparer.Ordinal)];
             var owned = answer.Members.Select(one => NumbersOf(ClassicFormat.ReadOwned(one.Protocols[0].Metadata)));
             foreach (var (i, member) in answer.Members.Index())
             {
