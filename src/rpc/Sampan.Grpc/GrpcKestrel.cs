@@ -3,6 +3,7 @@ using System.Text;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
+using Microsoft.AspNetCore.Server.Kestrel.Core.Features;
 using Microsoft.Extensions.DependencyInjection;
 using Sampan.Grpc.Hosting;
 
@@ -89,7 +90,8 @@ internal static class GrpcKestrel
             listen.Protocols = HttpProtocols.Http2;
             listen.Use(next =>
             {
-                var setup = new SnifferSetup(next, inner, options.PrefaceTimeout, time);
+                ConnectionDelegate http2 = connection => LingeringClose.RunAsync(connection, next, time);
+                var setup = new SnifferSetup(http2, inner, options.PrefaceTimeout, time);
                 return connection => ProtocolSniffer.RunAsync(connection, setup);
             });
         });
@@ -97,4 +99,14 @@ internal static class GrpcKestrel
         // Added second, so that the first address of the server is the one that clients can reach.
         kestrel.Listen(inner, listen => listen.Protocols = HttpProtocols.Http1);
     }
+
+    /// <summary>Adds the <see cref="LingeringClose"/> to an endpoint, after its <c>UseHttps</c>.</summary>
+    public static void UseLingeringClose(this ListenOptions listen, TimeProvider time) =>
+        listen.Use(next => connection =>
+        {
+            var protocol = connection.Features.Get<ITlsApplicationProtocolFeature>()?.ApplicationProtocol ?? default;
+            return protocol.Span.SequenceEqual("h2"u8)
+                ? LingeringClose.RunAsync(connection, next, time)
+                : next(connection);
+        });
 }

@@ -24,6 +24,7 @@ public sealed class Http2Connection : IAsyncDisposable
     private readonly ConcurrentDictionary<int, Http2Answer> _answers = new();
     private readonly ConcurrentDictionary<int, TaskCompletionSource<Http2Answer>> _ended = new();
     private readonly Channel<bool> _pongs = Channel.CreateUnbounded<bool>();
+    private readonly TaskCompletionSource _goneAway = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     // The reader answers settings and pings while a test sends, and a stream with TLS allows one write at a time.
     private readonly SemaphoreSlim _writes = new(1);
@@ -37,6 +38,9 @@ public sealed class Http2Connection : IAsyncDisposable
 
     /// <summary>The error code of the server's GOAWAY frame, if there was one.</summary>
     public uint? GoAwayCode { get; private set; }
+
+    /// <summary>Completed when the server has sent a GOAWAY frame.</summary>
+    public Task GoneAway => _goneAway.Task;
 
     /// <summary>Completed when the server has closed the connection.</summary>
     public Task Closed => _reading;
@@ -194,6 +198,7 @@ public sealed class Http2Connection : IAsyncDisposable
                 break;
             case GoAway:
                 GoAwayCode = BinaryPrimitives.ReadUInt32BigEndian(payload.AsSpan(4));
+                _goneAway.TrySetResult();
                 break;
             case Head:
                 answer.Blocks++;

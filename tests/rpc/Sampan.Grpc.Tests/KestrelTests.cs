@@ -12,6 +12,7 @@ using Microsoft.Extensions.Logging;
 using Sampan.Grpc.Hosting;
 using Sampan.Grpc.Tests.Fixture;
 using Sampan.Grpc.Tests.Protos;
+using Sampan.Testing;
 using Sampan.TestSupport.Network;
 
 namespace Sampan.Grpc.Tests;
@@ -108,6 +109,44 @@ public sealed class KestrelTests
             client.Client.Shutdown(SocketShutdown.Send);
             Assert.Contains(answer, await reader.ReadToEndAsync(), StringComparison.Ordinal);
         }
+    }
+
+    /// <summary>
+    /// The frames exceed the buffers of both sockets, so the server must read them. A closed socket would reset the
+    /// connection, and a real client would lose the GOAWAY that says which requests it can retry.
+    /// </summary>
+    [Theory]
+    [InlineData(false, false)]
+    [InlineData(false, true)]
+    [InlineData(true, false)]
+    [InlineData(true, true)]
+    public async Task A_stopping_server_waits_until_its_client_closes_or_the_time_is_over(bool hasTls, bool closes)
+    {
+        var time = new ManualTime();
+        using var certificate = CreateCertificate();
+        await using var secure = await StartTlsAsync(certificate, time: time);
+        await using var plain = await ParrotServer.StartEchoAsync(time);
+        await using var connection =
+            await (hasTls ? OpenTlsAsync(secure, certificate) : Http2Connection.OpenAsync(plain.Address));
+        var stopping = hasTls ? secure.StopAsync() : plain.StopAsync();
+        await connection.GoneAway;
+        for (var i = 0; i < 2000; i++)
+        {
+            await connection.SendFrameAsync(type: 0xF0, flags: 0, stream: 0, new byte[16_384]);
+        }
+
+        Assert.False(connection.Closed.IsCompleted);
+        if (closes)
+        {
+            await connection.DisposeAsync();
+        }
+        else
+        {
+            time.Advance(LingeringClose.TimeLimit);
+        }
+
+        await stopping;
+        await connection.Closed;
     }
 
     /// <summary>Invalid options must not change anything.</summary>
@@ -220,7 +259,7 @@ public sealed class KestrelTests
     }
 
     private static async Task<WebApplication> StartTlsAsync(
-        X509Certificate2 certificate, bool hasClientNames = true)
+        X509Certificate2 certificate, bool hasClientNames = true, TimeProvider? time = null)
     {
         var builder = WebApplication.CreateSlimBuilder();
         builder.Logging.ClearProviders();
@@ -235,6 +274,7 @@ public sealed class KestrelTests
                     https.ClientCertificateMode = ClientCertificateMode.AllowCertificate;
                     https.AllowAnyClientCertificate();
                 });
+                listen.UseLingeringClose(time ?? TimeProvider.System);
             }));
         var application = builder.Build();
         var methods = new GrpcServiceBuilder(ParrotServer.Parrot, GrpcServiceBuilder.Anyone);

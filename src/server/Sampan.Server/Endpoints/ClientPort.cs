@@ -54,7 +54,11 @@ internal static class ClientPort
             {
                 if (tls is not null && options.TlsClientEndpoints.Contains(endpoint))
                 {
-                    kestrel.Listen(endpoint, tls.Use);
+                    kestrel.Listen(endpoint, listen =>
+                    {
+                        tls.Use(listen);
+                        listen.UseLingeringClose(time);
+                    });
                 }
                 else
                 {

@@ -1,0 +1,74 @@
+using System.IO.Pipelines;
+using Microsoft.AspNetCore.Connections;
+using Microsoft.AspNetCore.Connections.Features;
+
+namespace Sampan.Grpc.Hosting;
+
+/// <summary>Lets the client close its HTTP/2 connection first when the server stops.</summary>
+/// <remarks>
+/// Kestrel closes the socket right after its last GOAWAY, which says which requests it has not processed. A request
+/// that crosses this frame would cause a TCP reset. The client's next write would then fail before it has read the
+/// GOAWAY, and the outcomes of its requests would be unknown.
+/// </remarks>
+internal static class LingeringClose
+{
+    /// <summary>How long a stopping server waits for a client that does not close its connection.</summary>
+    public static readonly TimeSpan TimeLimit = TimeSpan.FromSeconds(1);
+
+    /// <summary>Serves a connection. If the server stops, it then discards input until the client has closed.</summary>
+    public static async Task RunAsync(ConnectionContext connection, ConnectionDelegate http2, TimeProvider time)
+    {
+        var transport = connection.Transport;
+        connection.Transport = new KeptInput(transport);
+        await http2(connection).ConfigureAwait(false);
+        connection.Transport = transport;
+        var stopping = connection.Features.Get<IConnectionLifetimeNotificationFeature>()?.ConnectionClosedRequested;
+        if (stopping is { IsCancellationRequested: true })
+        {
+            await DrainAsync(transport.Input, time).ConfigureAwait(false);
+        }
+    }
+
+    private static async Task DrainAsync(PipeReader input, TimeProvider time)
+    {
+        using var timeLimit = new CancellationTokenSource(TimeLimit, time);
+        try
+        {
+            ReadResult read;
+            do
+            {
+                read = await input.ReadAsync(timeLimit.Token).ConfigureAwait(false);
+                input.AdvanceTo(read.Buffer.End);
+            }
+            while (!read.IsCompleted);
+        }
+        catch (Exception end) when (end is OperationCanceledException or IOException)
+        {
+            // The time is over, or the connection was aborted.
+        }
+    }
+
+    // Kestrel completes the input, after which it could no longer be read. Disposing the connection completes it too.
+    private sealed class KeptInput(IDuplexPipe transport) : PipeReader, IDuplexPipe
+    {
+        public PipeReader Input => this;
+
+        public PipeWriter Output => transport.Output;
+
+        public override void AdvanceTo(SequencePosition consumed) => transport.Input.AdvanceTo(consumed);
+
+        public override void AdvanceTo(SequencePosition consumed, SequencePosition examined) =>
+            transport.Input.AdvanceTo(consumed, examined);
+
+        public override void CancelPendingRead() => transport.Input.CancelPendingRead();
+
+        public override void Complete(Exception? exception = null)
+        {
+        }
+
+        public override ValueTask<ReadResult> ReadAsync(CancellationToken cancellationToken = default) =>
+            transport.Input.ReadAsync(cancellationToken);
+
+        public override bool TryRead(out ReadResult result) => transport.Input.TryRead(out result);
+    }
+}
