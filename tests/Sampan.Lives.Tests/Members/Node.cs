@@ -65,6 +65,9 @@ internal sealed class Node
     /// <summary>Why the last process has ended by itself; null if it has not.</summary>
     public string? Exit { get; private set; }
 
+    /// <summary>Whether that process has told its service manager not to restart it.</summary>
+    public bool IsRemoved { get; private set; }
+
     /// <summary>Whether a failure of the running store is expected.</summary>
     public bool MayFail { get; set; }
 
@@ -165,22 +168,22 @@ internal sealed class Node
 
             var reason = await core.Host.Events.Failure;
             Assert.True(MayFail || !process.IsAlive, $"{Name} has failed: {reason}");
-            End(reason);
+            End(reason, core.Host.Events.IsRemoved);
         }
         catch (Exception refusal) when (refusal is ServerFailedException or StoreRefusedException || !process.IsAlive
-            || (MayFail && refusal is RaftException { Code: RaftErrorCode.InvalidChange })
             || (MayFailToStart && refusal is FileSystemException or StorageFullException))
         {
-            End(refusal.Message);
+            End(refusal.Message, refusal is ServerFailedException { IsRemoved: true });
         }
 
-        void End(string reason)
+        void End(string reason, bool isRemoved)
         {
             if (process.IsAlive)
             {
                 _world.Note($"  {Name} exits: {reason}");
                 Kill();
                 Exit = reason;
+                IsRemoved = isRemoved;
             }
         }
     }

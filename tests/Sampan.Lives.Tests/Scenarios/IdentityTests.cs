@@ -247,7 +247,7 @@ public sealed class IdentityTests(Simulator simulator)
 
     /// <summary>The member can meet the recovered one before, while or after it creates its first group.</summary>
     [Fact]
-    public Task A_founder_that_returns_empty_after_a_recovery_exits() => simulator.RunAsync(world =>
+    public Task A_founder_that_returns_empty_after_a_recovery_exits_for_good() => simulator.RunAsync(world =>
     {
         var admin = new Administrator(world).Found(members: 3);
         var (survivor, wiped) = (admin.Cluster.Members[0], admin.Cluster.Members[1]);
@@ -261,6 +261,7 @@ public sealed class IdentityTests(Simulator simulator)
             wiped.Start();
             wiped.Computer.Process!.PauseThread("group-0", world.UpTo(0.03));
             world.Await(() => wiped.Exit is not null);
+            Assert.True(wiped.IsRemoved, $"systemd would restart it after: {wiped.Exit}");
             reasons.Add(wiped.Exit!);
         }
 

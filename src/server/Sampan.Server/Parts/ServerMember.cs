@@ -174,10 +174,23 @@ internal sealed class ServerMember : IAsyncDisposable
             await Task.Delay(_dialTime, Core.Time, cancellation).ConfigureAwait(false);
         }
 
-        if (store.Impostor is null)
+        if (store.Impostor is not null)
         {
-            var members = StoreHost.VotersOn(Core.Options.Members.Select(member => member.Id));
+            return;
+        }
+
+        var members = StoreHost.VotersOn(Core.Options.Members.Select(member => member.Id));
+        try
+        {
             await store.Groups.CreateAsync(EtcdGroup.Id, members, cancellation).ConfigureAwait(false);
+        }
+        catch (RaftException refusal) when (refusal.Code == RaftErrorCode.InvalidChange && store.RecoveryGeneration > 0)
+        {
+            // An empty founder has met the recovered cluster. Each restart with these settings would end here.
+            throw new ServerFailedException($"The first group cannot be created: {refusal.Message}.", refusal)
+            {
+                IsRemoved = true,
+            };
         }
     }
 

@@ -126,7 +126,7 @@ internal sealed class EtcdPart : ServerPart, IRecordObserver, IDisposable
     public override IEnumerable<StoreJob> DeclareJobs()
     {
         var (options, groups, time) = (_member.Options, _member.Host.Groups, _member.Time);
-        var watch = new StoreWatch(_hosted, groups, _member.Host.Events, options.QuotaBytes, time, _member.Logger)
+        var watch = new StoreWatch(_hosted, groups, options.QuotaBytes, time, _member.Logger)
         {
             Quota = Observers.Quota,
         };
@@ -210,6 +210,8 @@ internal sealed class EtcdPart : ServerPart, IRecordObserver, IDisposable
 
     private async Task WatchAsync(StoreWatch watch, CancellationToken stopping)
     {
+        // An exclusion also stops the groups. They are read first, so that it is found below and is the reported cause.
+        var failed = watch.FindFailedGroup();
         var exclusion = _member.Host.Exclusion;
         if (await exclusion.MaybeRecordAsync().ConfigureAwait(false) && exclusion.Refusal is { } excluded)
         {
@@ -221,7 +223,12 @@ internal sealed class EtcdPart : ServerPart, IRecordObserver, IDisposable
         if (_member.Host.Store.FindOvertaken(EtcdGroup.Id) is { } overtaken)
         {
             // An empty founder met the recovered cluster while it created this group. It can never serve.
-            _member.Host.Events.FailGroup(EtcdGroup.Id, overtaken);
+            _member.Host.Events.FailRemoved($"This node stops because {_member.Text.Of(overtaken)}.");
+        }
+
+        if (failed is { Failure: { } reason })
+        {
+            _member.Host.Events.FailGroup(failed.Group, reason);
         }
 
         await watch.CheckAsync(stopping).ConfigureAwait(false);

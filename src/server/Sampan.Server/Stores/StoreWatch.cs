@@ -2,6 +2,7 @@ using Microsoft.Extensions.Logging;
 using Sampan.Composition;
 using Sampan.Etcd.Machine;
 using Sampan.Etcd.Maintenance;
+using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Placement;
 using Sampan.Protocol.Etcd;
@@ -24,7 +25,6 @@ internal sealed class StoreWatch
 
     private readonly IReadOnlyList<HostedGroup> _hosted;
     private readonly IGroupDirectory _groups;
-    private readonly StoreEvents _events;
     private readonly long _quotaBytes;
     private readonly TimeProvider _time;
     private readonly ILogger _logger;
@@ -39,14 +39,12 @@ internal sealed class StoreWatch
     public StoreWatch(
         IReadOnlyList<HostedGroup> hosted,
         IGroupDirectory groups,
-        StoreEvents events,
         long quotaBytes,
         TimeProvider time,
         ILogger logger)
     {
         _hosted = hosted;
         _groups = groups;
-        _events = events;
         _quotaBytes = quotaBytes;
         _time = time;
         _logger = logger;
@@ -67,26 +65,27 @@ internal sealed class StoreWatch
     /// <summary>The alarm of the quota.</summary>
     public QuotaAlarm Quota { get; init; } = new();
 
-    /// <summary>Runs all checks once.</summary>
+    /// <summary>
+    /// Returns a group whose failure stops the store; null if there is none. The replica of a region stops alone, and
+    /// the list of problems names it.
+    /// </summary>
+    public GroupStatus? FindFailedGroup() => _groups.List()
+        .Where(group => RegionNumber.Of(group.Id) == 0 && IsHosted(group.Id))
+        .Select(group => group.Status)
+        .FirstOrDefault(status => status is { IsRemoved: false, Failure: not null });
+
+    /// <summary>Checks the disk and the quota once.</summary>
     public async Task CheckAsync(CancellationToken stopping)
     {
-        foreach (var group in _groups.List())
-        {
-            // The replica of a region stops alone. The list of problems names it.
-            if (group.Status is { IsRemoved: false, Failure: { } reason } && RegionNumber.Of(group.Id) == 0
-                && _hosted.Any(hosted => hosted.Problem is null
-                    && hosted.Id.CompareTo(group.Id) <= 0 && group.Id.CompareTo(hosted.Last) <= 0))
-            {
-                _events.FailGroup(group.Id, reason);
-            }
-        }
-
         if (_groups.TryGet(EtcdGroup.Id, out var etcd))
         {
             TellDisk(etcd.Status.IsOutOfSpace);
             await LookAtQuotaAsync(etcd, stopping).ConfigureAwait(false);
         }
     }
+
+    private bool IsHosted(GroupId group) => _hosted.Any(
+        hosted => hosted.Problem is null && hosted.Id.CompareTo(group) <= 0 && group.CompareTo(hosted.Last) <= 0);
 
     private async Task LookAtQuotaAsync(IRaftGroup group, CancellationToken stopping)
     {

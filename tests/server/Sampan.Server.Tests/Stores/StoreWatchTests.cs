@@ -14,18 +14,15 @@ public sealed class StoreWatchTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task Only_a_group_that_failed_stops_the_store(bool isRemoved)
+    public void Only_a_group_that_failed_stops_the_store(bool isRemoved)
     {
-        var events = StoreEventsTests.Events();
         var machines = new EtcdMachineFactory(new EtcdMachineOptions { ClusterId = 1, MemberId = 1 });
         var watch = new StoreWatch(
             [new HostedGroup { Id = EtcdGroup.Id, Machines = machines }],
             new StoppedGroup { IsRemoved = isRemoved },
-            events,
             quotaBytes: 1,
             TimeProvider.System,
             NullLogger.Instance);
-        await watch.CheckAsync(CancellationToken.None);
-        Assert.Equal(!isRemoved, events.Failure.IsCompleted);
+        Assert.Equal(!isRemoved, watch.FindFailedGroup() is not null);
     }
 }
