@@ -4,6 +4,7 @@ using Grpc.Core;
 using Sampan.Cli.Commands;
 using Sampan.Cli.Connections;
 using Sampan.Connections;
+using Sampan.Earlier;
 using Sampan.Protocol.Etcd;
 using Sampan.Server.Users;
 
@@ -73,6 +74,30 @@ internal static class GrantCommand
     private static Option<string[]> Many(string name, string value, string description) =>
         new(name) { Description = $"{description} Can be repeated.", HelpName = value };
 
+    // The summary precedes the role, so that no service starts with the role but without the summary.
+    private static async Task RecordEarlierJobsAsync(EtcdConnection cluster, CancellationToken stop)
+    {
+        var key = EarlierJobs.KeyIn(cluster.Root);
+        while (true)
+        {
+            var stored = (await cluster.ReadAsync(EtcdRange.Key(key), stop)).Find(key);
+            var summary = (await EarlierJobs.SummarizeAsync(cluster, stop))?.ToJson();
+            if (string.Equals(summary, stored?.Text, StringComparison.Ordinal))
+            {
+                return;
+            }
+
+            var revision = stored?.ModRevision ?? 0;
+            var change = summary is null
+                ? new EtcdTransaction().Delete(key, revision)
+                : new EtcdTransaction().Put(key, summary, revision);
+            if ((await cluster.WriteAsync(change, stop)).IsApplied)
+            {
+                return;
+            }
+        }
+    }
+
     private static async Task<int> GrantAsync(
         InvocationConfiguration console, EtcdConnection cluster, ServiceRights rights, CancellationToken stop)
     {
@@ -86,6 +111,7 @@ internal static class GrantCommand
             return await Running.FailAsync(console, mistake);
         }
 
+        await RecordEarlierJobsAsync(cluster, stop);
         var roles = await CallAsync("RoleList", new AuthRoleListRequest(), AuthRoleListResponse.Parser);
         if (!roles.Roles.Contains(role))
         {

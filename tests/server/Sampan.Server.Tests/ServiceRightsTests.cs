@@ -36,6 +36,8 @@ public sealed class ServiceRightsTests
     [InlineData("jobs/pay/nodes/1", "rw", "rw")]
     [InlineData("jobs/pay%history/default", "rw", "rw")]
     [InlineData("jobs/payroll/nodes/1", "", "")]
+    [InlineData("jobs/QuartzScheduler/jobs/DEFAULT/a", "", "")]
+    [InlineData("earlier-jobs", "r", "r")]
     [InlineData("jobs/night%2Fly/nodes/1", "", "rw")]
     [InlineData("locks/pay/1", "rw", "rw")]
     [InlineData("locks/pay%2Fimport/1", "rw", "rw")]

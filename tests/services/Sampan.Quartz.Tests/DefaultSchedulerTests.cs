@@ -129,19 +129,72 @@ public sealed class DefaultSchedulerTests(SharedStores stores)
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task A_scheduler_that_the_host_does_not_start_begins_no_schedule_by_default(bool hasHostedService)
+    public async Task An_application_adds_jobs_to_a_new_schedule_and_then_starts_it(bool hasHostedService)
     {
-        var refusal = await Assert.ThrowsAnyAsync<SchedulerException>(() => CreateAsync("api", configure: OnlyEnqueue));
+        await using var other = await CreateAsync("orders");
+        await using var billing = await CreateAsync(
+            "billing", configure: hasHostedService ? WithoutAutoStart : WithoutHostedService);
 
-        Assert.Contains("set the same InstanceName in both", $"{refusal}", StringComparison.Ordinal);
-        await (await CreateAsync("worker")).DisposeAsync();
-        await (await CreateAsync("worker", configure: OnlyEnqueue)).DisposeAsync();
-        await using var api = await CreateAsync("api", stated: "worker", configure: OnlyEnqueue);
-        Assert.Equal(["worker DEFAULT.cleanup"], await ListAsync(api));
+        await AddDueAsync(billing, "first");
+        await billing.Scheduler.Start();
 
-        void OnlyEnqueue(IServiceCollection services) => _ = hasHostedService
-            ? services.AddQuartzHostedService(options => options.AutoStart = false)
-            : services.RemoveAll<IHostedService>();
+        await billing.Probe.NextAsync("first");
+    }
+
+    [Theory]
+    [InlineData("/nodes/7f", """{"instance":"a","application":"worker"}""")]
+    [InlineData("/jobs/DEFAULT/mail", """{"type":"Worker.Mail, Worker"}""")]
+    [InlineData("%history/00", """{"format":1,"runs":[]}""")]
+    public async Task An_application_that_only_adds_jobs_beside_the_earlier_name_must_state_a_name(
+        string key, string value)
+    {
+        await PutEarlierAsync(key, value);
+
+        // The declared jobs of the first instance must not admit the second one.
+        foreach (var configure in new[] { WithoutAutoStart, WithoutHostedService })
+        {
+            await using var api = await CreateAsync("api", configure: configure);
+            await api.StartAsync();
+
+            var refusal = await Assert.ThrowsAnyAsync<SchedulerException>(() => AddDueAsync(api, "mail"));
+
+            Assert.Contains("set the same InstanceName in both", $"{refusal}", StringComparison.Ordinal);
+            Assert.Null(await api.Scheduler.GetTrigger(new TriggerKey("mail")));
+        }
+
+        await using var stated = await CreateAsync("api", stated: Earlier, configure: WithoutHostedService);
+        await AddDueAsync(stated, "mail");
+        Assert.Contains($"{Earlier} DEFAULT.mail", await ListAsync(stated));
+    }
+
+    [Fact]
+    public async Task Beside_the_earlier_name_the_first_start_lets_all_instances_add_jobs()
+    {
+        await PutEarlierAsync("/nodes/7f", """{"instance":"a","application":"worker"}""");
+        await using var web = await CreateAsync("billing", configure: WithoutHostedService);
+        await using var runner = await CreateAsync("billing", configure: WithoutHostedService);
+
+        await runner.Scheduler.Start();
+        await AddDueAsync(runner, "first");
+        await runner.Probe.NextAsync("first");
+
+        await Poll.UntilAsync(async () => await Record.ExceptionAsync(() => AddDueAsync(web, "second")) is null);
+        await runner.Probe.NextAsync("second");
+        await runner.Scheduler.Shutdown(waitForJobsToComplete: true);
+        await using var restarted = await CreateAsync("billing", configure: WithoutHostedService);
+        await AddDueAsync(restarted, "third");
+    }
+
+    [Fact]
+    public async Task Beside_the_earlier_name_an_application_adds_jobs_before_its_host_starts()
+    {
+        await PutEarlierAsync("/nodes/7f", """{"instance":"a","application":"worker"}""");
+        await using var billing = await CreateAsync("billing");
+
+        await AddDueAsync(billing, "first");
+        await billing.StartAsync();
+
+        await billing.Probe.NextAsync("first");
     }
 
     [Fact]
@@ -169,11 +222,22 @@ public sealed class DefaultSchedulerTests(SharedStores stores)
         Assert.Equal(3, (await ListAsync(second)).Count());
     }
 
+    private static void WithoutAutoStart(IServiceCollection services) =>
+        services.AddQuartzHostedService(options => options.AutoStart = false);
+
+    private static void WithoutHostedService(IServiceCollection services) => services.RemoveAll<IHostedService>();
+
+    private static async Task AddDueAsync(JobProgram program, string name) => await program.Scheduler.ScheduleJob(
+        TriggerBuilder.Create().WithIdentity(name).ForJob("cleanup").StartNow().Build());
+
     private static JobEditor EditorOf(JobProgram program) =>
         new(program.Services.GetRequiredService<EtcdConnection>(), TimeProvider.System);
 
     private static async Task<IEnumerable<string>> ListAsync(JobProgram program) =>
         (await EditorOf(program).ReadAsync(default)).Select(job => $"{job.Scheduler} {job.Trigger}");
+
+    private async Task PutEarlierAsync(string key, string value) =>
+        await (await stores.GetAsync(ServerKind.Sampan)).PutAsync($"{_root}/jobs/{Earlier}{key}", value);
 
     private async Task<JobProgram> CreateAsync(
         string? service, string? stated = null, Link? link = null, Action<IServiceCollection>? configure = null) =>

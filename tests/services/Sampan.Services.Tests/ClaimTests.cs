@@ -112,16 +112,7 @@ public sealed class ClaimTests : IAsyncLifetime, IDisposable
         await payroll.Application.Services.GetRequiredService<Saga<int>>().RunAsync(98765, "january");
         await StartAsync("approvals", services => AddScheduler(AddSaga(services)));
 
-        string[] users = ["payroll", "approvals", "newsletter"];
-        if (isByFiles)
-        {
-            await Store.DisposeAsync();
-            await StartWithUsersAsync([.. users.Select(user => (user, (string?)""))]);
-        }
-        else
-        {
-            await EnableAsync(users);
-        }
+        await EnableAsync(["payroll", "approvals", "newsletter"], isByFiles);
 
         string[] keys = ["/sampan/locks/invoices/", "/sampan/sagas/salary/", "/sampan/jobs/QuartzScheduler/"];
         Assert.Equal(keys[..2], await FindAllowedAsync("payroll", keys));
@@ -142,6 +133,88 @@ public sealed class ClaimTests : IAsyncLifetime, IDisposable
         var run = await host.Services.GetRequiredService<Probe>().NextAsync();
         Assert.Equal("Billing.Worker", run.Scheduler.SchedulerName);
         await _lines.WhenAsync("this instance has the lock invoices");
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_new_role_does_not_hide_the_jobs_of_version_0_4(bool isByFiles)
+    {
+        _store = await new TestStore(_options).StartAsync();
+        var earlier = await StartAsync(user: null, services => AddScheduler(services, "QuartzScheduler"));
+        await earlier.StopAsync();
+        await EnableAsync(["billing"], isByFiles);
+
+        var refusal = await Assert.ThrowsAnyAsync<SchedulerException>(
+            () => StartAsync("billing", services => AddScheduler(services)));
+
+        Assert.Contains("`sampan grant billing --scheduler QuartzScheduler`", $"{refusal}", StringComparison.Ordinal);
+        await GrantAsync("billing", "--scheduler=QuartzScheduler");
+        var host = await StartAsync("billing", services => AddScheduler(services));
+        var own = await host.Services.GetRequiredService<EtcdConnection>()
+            .ReadAsync(EtcdRange.Prefix("/sampan/jobs/Billing.Worker/"), default);
+        Assert.Empty(own.All);
+    }
+
+    [Fact]
+    public async Task A_role_that_is_created_again_from_its_file_does_not_hide_the_jobs_of_version_0_4()
+    {
+        await StartWithUsersAsync(("billing", ""));
+        var earlier = await StartAsync("root", services => AddScheduler(services, "QuartzScheduler"));
+        await earlier.StopAsync();
+
+        await Store.CallAsync<AuthRoleDeleteRequest, AuthRoleDeleteResponse>(
+            new() { Role = "billing" }, await LogInAsRootAsync());
+        await Poll.UntilAsync(() => FindAllowedAsync("billing", ["/sampan/config/billing/"]), keys => keys.Count > 0);
+
+        var refusal = await Assert.ThrowsAnyAsync<SchedulerException>(
+            () => StartAsync("billing", services => AddScheduler(services)));
+        Assert.Contains("`sampan grant billing --scheduler QuartzScheduler`", $"{refusal}", StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_new_role_keeps_no_service_from_starting_beside_the_earlier_jobs_of_another()
+    {
+        _store = await new TestStore(_options).StartAsync();
+        await Store.PutAsync("/sampan/jobs/QuartzScheduler/jobs/DEFAULT/mail", """{"type":"Orders.Mail, Orders"}""");
+        await Store.PutAsync("/sampan/jobs/QuartzScheduler/jobs/DEFAULT/wrong", "{");
+        await Store.PutAsync("/sampan/jobs/QuartzScheduler/nodes/7f", """{"instance":"a","application":"orders"}""");
+        await EnableAsync(["billing"], isByFiles: false);
+
+        var host = await StartAsync("billing", services => AddScheduler(services));
+
+        await host.Services.GetRequiredService<Probe>().NextAsync();
+        Assert.Empty(await FindAllowedAsync("billing", ["/sampan/jobs/QuartzScheduler/jobs/DEFAULT/mail"]));
+    }
+
+    [Fact]
+    public async Task A_new_role_does_not_hide_that_the_service_ran_under_the_earlier_name()
+    {
+        _store = await new TestStore(_options).StartAsync();
+        await Store.PutAsync(
+            "/sampan/jobs/QuartzScheduler/nodes/7f", """{"instance":"a","application":"Billing.Worker"}""");
+        await EnableAsync(["billing"], isByFiles: false);
+
+        var refusal = await Assert.ThrowsAnyAsync<SchedulerException>(
+            () => StartAsync("billing", services => AddScheduler(services)));
+
+        Assert.Contains("set InstanceName to \"Billing.Worker\"", $"{refusal}", StringComparison.Ordinal);
+        await StartAsync("billing", services => AddScheduler(services, "Billing.Worker"));
+    }
+
+    [Fact]
+    public async Task A_new_role_does_not_hide_the_earlier_name_from_an_application_that_only_adds_jobs()
+    {
+        _store = await new TestStore(_options).StartAsync();
+        await Store.PutAsync("/sampan/jobs/QuartzScheduler%history/00", """{"format":1,"runs":[]}""");
+        await EnableAsync(["api"], isByFiles: false);
+        var host = await StartAsync("api", services => services.AddQuartz(quartz => quartz.UseSampanStore()));
+        var scheduler = await host.Services.GetRequiredService<ISchedulerFactory>().GetScheduler();
+
+        var refusal = await Assert.ThrowsAnyAsync<SchedulerException>(async () => await scheduler.ScheduleJob(
+            JobBuilder.Create<ProbeJob>().Build(), TriggerBuilder.Create().StartNow().Build()));
+
+        Assert.Contains("set the same InstanceName in both", $"{refusal}", StringComparison.Ordinal);
     }
 
     [Fact]
@@ -255,8 +328,15 @@ public sealed class ClaimTests : IAsyncLifetime, IDisposable
     }
 
     // These are the steps of the manual.
-    private async Task EnableAsync(string[] users)
+    private async Task EnableAsync(string[] users, bool isByFiles)
     {
+        if (isByFiles)
+        {
+            await Store.DisposeAsync();
+            await StartWithUsersAsync([.. users.Select(user => (user, (string?)""))]);
+            return;
+        }
+
         foreach (var user in users)
         {
             await Store.CallAsync<AuthUserAddRequest, AuthUserAddResponse>(new() { Name = user, Password = "pw" });

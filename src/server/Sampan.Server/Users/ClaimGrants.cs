@@ -1,10 +1,14 @@
 using System.Text;
+using Google.Protobuf;
 using Sampan.Claims;
+using Sampan.Earlier;
 using Sampan.Etcd.Machine;
+using Sampan.Etcd.Machine.Users;
 using Sampan.Etcd.Users;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Mvcc;
 using Sampan.Protocol.Auth;
+using Sampan.Protocol.Etcd;
 using Sampan.Server.Alarms;
 using Sampan.Server.Parts;
 using Sampan.Server.Stores;
@@ -62,6 +66,37 @@ internal sealed class ClaimGrants(MemberCore member, EtcdPart etcd)
             var permissions = ClaimRules.Grant(claim, [.. Users.Stored.Roles.Values], stored, isEnabled: true);
             await PermitAsync(claim, permissions, cancellation).ConfigureAwait(false);
         }
+    }
+
+    /// <summary>Updates the <see cref="EarlierJobs"/> of a root. Returns whether they are up to date.</summary>
+    public async Task<bool> TryRecordEarlierJobsAsync(string root, CancellationToken cancellation)
+    {
+        var key = EarlierJobs.KeyIn(root);
+        string? summary;
+        using (var view = await ReadAsync(ReadConsistency.Linearizable, cancellation).ConfigureAwait(false))
+        {
+            var keys = new List<KeyVersion>();
+            foreach (var prefix in EarlierJobs.PrefixesIn(root))
+            {
+                view.Range(ClaimRules.RangeOf(prefix), view.Revision, limit: 0, keys, out _);
+            }
+
+            summary = EarlierJobs.Summarize(keys.ConvertAll(one => one.Value))?.ToJson();
+            if (string.Equals(summary, StoreAlarms.Find(view, key), StringComparison.Ordinal))
+            {
+                return true;
+            }
+        }
+
+        var name = ByteString.CopyFromUtf8(key);
+        var change = summary is null
+            ? EtcdCodec.Encode(EtcdCommandKind.DeleteRange, new DeleteRangeRequest { Key = name }.ToByteArray())
+            : EtcdCodec.Encode(
+                EtcdCommandKind.Put,
+                new PutRequest { Key = name, Value = ByteString.CopyFromUtf8(summary) }.ToByteArray());
+        var command = new Caller(AuthState.Root, Caller.ByCertificate).Wrap((byte)EtcdCommandKind.ByCaller, change);
+        var applied = await member.CreateEtcdClient().ProposeAsync(command, cancellation).ConfigureAwait(false);
+        return EtcdCodec.Decode(applied.Result, out _) == EtcdError.None;
     }
 
     private static bool HasKeys(MvccView view, string prefix)

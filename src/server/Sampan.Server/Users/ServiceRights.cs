@@ -2,6 +2,7 @@ using System.Text;
 using Google.Protobuf;
 using Sampan.Base;
 using Sampan.Claims;
+using Sampan.Earlier;
 using Sampan.Protocol.Auth;
 using static Sampan.Protocol.Auth.Permission.Types.Type;
 
@@ -135,6 +136,7 @@ internal sealed record ServiceRights(string Service, string Root)
         return
         [
             ($"{Root}/services/", true, Read), ($"{Root}/disabled/", true, Read), ($"{Root}/restored", false, Read),
+            (EarlierJobs.KeyIn(Root), false, Read),
             .. written.Select(prefix => (prefix, true, Readwrite)),
         ];
     }

@@ -81,7 +81,13 @@ internal sealed class UsersPart(MemberCore member, EtcdPart etcd) : ServerPart, 
 
         foreach (var rights in _grants)
         {
-            await _setup.GrantAsync(rights.User, rights.Role, rights.ListMissing, stopping).ConfigureAwait(false);
+            // The summary precedes the role, so that no service starts with the role but without the summary.
+            var granted = users.Stored.Roles.GetValueOrDefault(rights.Role)?.Permissions ?? [];
+            var isComplete = !rights.ListMissing(granted).Any();
+            if (isComplete || await etcd.Claims.TryRecordEarlierJobsAsync(rights.Root, stopping).ConfigureAwait(false))
+            {
+                await _setup.GrantAsync(rights.User, rights.Role, rights.ListMissing, stopping).ConfigureAwait(false);
+            }
         }
 
         await etcd.Claims.GrantEarlierAsync(stopping).ConfigureAwait(false);

@@ -1,6 +1,8 @@
 using System.Text.Json;
+using System.Text.Json.Nodes;
 using Grpc.Core;
 using Quartz;
+using Sampan.Claims;
 using Sampan.JobStorage;
 using static Sampan.Earlier.DefaultSchedulerRules;
 
@@ -11,12 +13,14 @@ namespace Sampan.Earlier;
 /// name had Quartz's default name. A service whose jobs are there stays there, also when it states its name later:
 /// instances of 0.4 would not see moved jobs.
 /// </summary>
-internal sealed class DefaultScheduler(EtcdConnection cluster, string service, QuartzJson json)
+internal sealed class DefaultScheduler(EtcdConnection cluster, string service, QuartzJson json, NameClaims claims)
 {
     private const string EarlierName = QuartzSchedulerOptions.DefaultInstanceName;
 
     private readonly JobPaths _own = new(cluster.Root, service);
     private readonly JobPaths _earlier = new(cluster.Root, EarlierName);
+
+    private string GrantCommand => claims.CommandFor([new DeclaredName(DeclaredName.Scheduler, EarlierName)]);
 
     /// <summary>Returns the keys, and records the choice for all later starts.</summary>
     /// <exception cref="EtcdException">The cluster refused the request or did not answer.</exception>
@@ -34,18 +38,17 @@ internal sealed class DefaultScheduler(EtcdConnection cluster, string service, Q
             if (choice is Choice.Own)
             {
                 var hasFormer = await HasFormerAsync(host, cancellation).ConfigureAwait(false);
-                choice = Confirm(ownUse, host.StartsScheduler, hasFormer);
+                choice = Confirm(ownUse, hasFormer);
             }
 
             var paths = choice switch
             {
                 Choice.Own => _own,
                 Choice.Earlier when earlier is not null => _earlier,
-                Choice.Earlier => throw Denial(service),
-                Choice.RefuseUnstarted => throw Refusal(
-                    "it has no stated name, and the host does not start it. If another application runs its jobs, "
-                    + $"set the same InstanceName in both: \"{EarlierName}\" if they had none in Sampan 0.4. If this "
-                    + $"application starts it, set InstanceName to \"{service}\", or call AddQuartzHostedService."),
+                Choice.Earlier => throw Denial(),
+                Choice.RefuseHidden => throw Refusal(
+                    $"it can have jobs in the scheduler {EarlierName}, which its user may not read. Run "
+                    + $"`{GrantCommand}` to keep them, or set InstanceName to \"{service}\" for a new schedule."),
                 Choice.RefuseRenamed => throw Refusal(
                     $"its application has stored jobs under the name {host.Name}. Set InstanceName to "
                     + $"\"{host.Name}\" to keep them, or to \"{service}\" for a new schedule."),
@@ -58,13 +61,47 @@ internal sealed class DefaultScheduler(EtcdConnection cluster, string service, Q
                     + "InstanceName to one of the two names in all instances."),
             };
 
-            var isRecorded = ownUse is Use.Chosen || earlierUse is Use.Chosen;
-            if (isRecorded || await TryRecordAsync(paths, own, earlier, host, cancellation).ConfigureAwait(false))
+            if (ownUse is Use.Chosen || earlierUse is Use.Chosen)
+            {
+                return paths;
+            }
+
+            var record = new Record(service, paths.Scheduler, IsOfHost: !host.IsService, AwaitsStart: false);
+            if (paths == _own)
+            {
+                var isUsed = await SummarizeEarlierAsync(earlier, cancellation).ConfigureAwait(false) is not null;
+                record = record with { AwaitsStart = AwaitsStart(ownUse, host.StartsScheduler, isUsed) };
+            }
+
+            if (await TryRecordAsync(record, own, earlier, cancellation).ConfigureAwait(false))
             {
                 return paths;
             }
         }
     }
+
+    /// <summary>Returns whether the schedule accepts changes only after an instance has started it.</summary>
+    /// <exception cref="EtcdException">The cluster refused the request or did not answer.</exception>
+    public async Task<bool> AwaitsStartAsync(CancellationToken cancellation) =>
+        await ReadSideAsync(_own, cancellation).ConfigureAwait(false) is { Record.AwaitsStart: true };
+
+    /// <summary>Records that an instance has started the schedule.</summary>
+    /// <exception cref="EtcdException">The cluster refused the request or did not answer.</exception>
+    public async Task RecordStartAsync(CancellationToken cancellation)
+    {
+        while (await ReadSideAsync(_own, cancellation).ConfigureAwait(false) is { Record.AwaitsStart: true } own)
+        {
+            await TryRecordAsync(own.Record with { AwaitsStart = false }, own, earlier: null, cancellation)
+                .ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>Returns the error for a change of a schedule that awaits its first start.</summary>
+    public JobPersistenceException RefusalOfChange() => new(
+        $"The scheduler of {service} has no stated name and has never started, so the change may be meant for the "
+        + $"scheduler {EarlierName}. If another application runs the jobs, set the same InstanceName in both: "
+        + $"\"{EarlierName}\" if they had none in Sampan 0.4. If this application runs them, call Start first, or set "
+        + $"InstanceName to \"{service}\".");
 
     /// <summary>Returns the keys for an application that has stated the name.</summary>
     /// <exception cref="EtcdException">The cluster refused the request or did not answer.</exception>
@@ -85,7 +122,7 @@ internal sealed class DefaultScheduler(EtcdConnection cluster, string service, Q
                 return _own;
             case Choice.Earlier:
                 var earlier = await ReadSideAsync(_earlier, cancellation).ConfigureAwait(false);
-                return earlier is null ? throw Denial(application ?? service) : _earlier;
+                return earlier is null ? throw Denial() : _earlier;
             default:
                 throw Refusal(
                     $"it has one schedule under its own name, and one under {EarlierName}. Set InstanceName to "
@@ -98,7 +135,7 @@ internal sealed class DefaultScheduler(EtcdConnection cluster, string service, Q
     {
         using var document = JsonDocument.Parse(key.Value);
         var root = document.RootElement;
-        return new Record(root.Text("service"), root.Text("scheduler"), root.Flag("host"));
+        return new Record(root.Text("service"), root.Text("scheduler"), root.Flag("host"), root.Flag("unstarted"));
     });
 
     // An application has the name of its host until it becomes a service.
@@ -141,7 +178,31 @@ internal sealed class DefaultScheduler(EtcdConnection cluster, string service, Q
             earlierUse = Use.Jobs;
         }
 
+        if (earlierUse is Use.Denied && IsListed(await ReadSummaryAsync(cancellation).ConfigureAwait(false)))
+        {
+            earlierUse = Use.Hidden;
+        }
+
         return (ownUse, earlierUse);
+    }
+
+    private bool IsListed(EarlierJobs? summary) => summary is not null
+        && (summary.Applications.Any(IsService) || summary.Classes.Any(name => json.FindType(name) is not null));
+
+    private Task<EarlierJobs?> SummarizeEarlierAsync(Side? earlier, CancellationToken cancellation) =>
+        earlier is null ? ReadSummaryAsync(cancellation) : EarlierJobs.SummarizeAsync(cluster, cancellation);
+
+    private async Task<EarlierJobs?> ReadSummaryAsync(CancellationToken cancellation)
+    {
+        try
+        {
+            return await EarlierJobs.ReadAsync(cluster, cancellation).ConfigureAwait(false);
+        }
+        catch (EtcdException denial) when (denial.Code is StatusCode.PermissionDenied)
+        {
+            // A role that was written by hand states which schedulers the application has.
+            return null;
+        }
     }
 
     private Use UseOf(Side? side)
@@ -185,8 +246,7 @@ internal sealed class DefaultScheduler(EtcdConnection cluster, string service, Q
     }
 
     // The key under the own name makes all instances of a service agree. The other key keeps a second service out.
-    private async Task<bool> TryRecordAsync(
-        JobPaths chosen, Side? own, Side? earlier, SchedulerHost host, CancellationToken cancellation)
+    private async Task<bool> TryRecordAsync(Record record, Side? own, Side? earlier, CancellationToken cancellation)
     {
         if (own is null && earlier is null)
         {
@@ -194,17 +254,22 @@ internal sealed class DefaultScheduler(EtcdConnection cluster, string service, Q
         }
 
         // Readers of the history take the value for an empty page.
-        var value = $$"""
-            {"format":1,"runs":[],"service":"{{JsonEncodedText.Encode(service)}}",
-            "scheduler":"{{JsonEncodedText.Encode(chosen.Scheduler)}}","host":{{(host.IsService ? "false" : "true")}}}
-            """;
+        var value = new JsonObject
+        {
+            ["format"] = 1,
+            ["runs"] = new JsonArray(),
+            ["service"] = record.Service,
+            ["scheduler"] = record.Scheduler,
+            ["host"] = record.IsOfHost,
+            ["unstarted"] = record.AwaitsStart,
+        }.ToJsonString();
         var change = new EtcdTransaction();
         if (own is not null)
         {
             change.Put(_own.OfChoice, value, own.Revision);
         }
 
-        if (earlier is not null && chosen == _earlier)
+        if (earlier is not null && record.Scheduler is EarlierName)
         {
             change.Put(_earlier.OfChoice, value, earlier.Revision);
         }
@@ -214,14 +279,13 @@ internal sealed class DefaultScheduler(EtcdConnection cluster, string service, Q
 
     private bool IsService(string? name) => string.Equals(name, service, StringComparison.Ordinal);
 
-    private JobPersistenceException Denial(string user) => Refusal(
-        $"its jobs are stored under the name {EarlierName}, which its user may not read. Run "
-        + $"`sampan grant {user} --scheduler {EarlierName}`.");
+    private JobPersistenceException Denial() => Refusal(
+        $"its jobs are stored under the name {EarlierName}, which its user may not read. Run `{GrantCommand}`.");
 
     private JobPersistenceException Refusal(string reason) =>
         new($"The scheduler of {service} cannot start: {reason}");
 
-    private sealed record Record(string? Service, string? Scheduler, bool IsOfHost);
+    private sealed record Record(string? Service, string? Scheduler, bool IsOfHost, bool AwaitsStart);
 
     private sealed record Side(List<string?> Applications, Record? Record, long Revision);
 }

@@ -6,8 +6,11 @@ internal static class DefaultSchedulerRules
     /// <summary>What a service has under one of the two names.</summary>
     public enum Use
     {
-        /// <summary>It may not read the keys.</summary>
+        /// <summary>It may not read the keys, and no record shows that it has used them.</summary>
         Denied,
+
+        /// <summary>It may not read the keys, but their summary shows its jobs or instances.</summary>
+        Hidden,
 
         /// <summary>Nothing.</summary>
         None,
@@ -37,8 +40,8 @@ internal static class DefaultSchedulerRules
         /// <summary>The start fails, because the service's triggers would fire under both names.</summary>
         RefuseBoth,
 
-        /// <summary>The start fails, because no instance may ever run the jobs of a new schedule.</summary>
-        RefuseUnstarted,
+        /// <summary>The start fails, because the service would leave jobs behind that it may not read.</summary>
+        RefuseHidden,
 
         /// <summary>The start fails, because the application would leave the jobs of its former name behind.</summary>
         RefuseRenamed,
@@ -60,6 +63,11 @@ internal static class DefaultSchedulerRules
             return earlier is Use.Running ? Choice.RefuseBoth : Choice.Own;
         }
 
+        if (earlier is Use.Hidden)
+        {
+            return Choice.RefuseHidden;
+        }
+
         // A role that was written by hand can allow only the earlier name.
         var isOnlyAllowed = own is Use.Denied && earlier is Use.None;
         if (earlier is Use.Jobs or Use.Running || isOnlyAllowed)
@@ -72,22 +80,19 @@ internal static class DefaultSchedulerRules
 
     /// <summary>Returns whether a service may use its own name, after <see cref="Choose"/> has chosen it.</summary>
     /// <param name="own">What the service has under its own name.</param>
-    /// <param name="isStartedByHost">Whether the host starts the scheduler.</param>
     /// <param name="hasFormer">Whether the application has jobs under the name of its host.</param>
-    public static Choice Confirm(Use own, bool isStartedByHost, bool hasFormer)
-    {
-        if (own is not Use.None)
-        {
-            return Choice.Own;
-        }
+    public static Choice Confirm(Use own, bool hasFormer) =>
+        own is Use.None && hasFormer ? Choice.RefuseRenamed : Choice.Own;
 
-        if (hasFormer)
-        {
-            return Choice.RefuseRenamed;
-        }
-
-        return isStartedByHost ? Choice.Own : Choice.RefuseUnstarted;
-    }
+    /// <summary>
+    /// Returns whether a schedule under the own name accepts changes only after its first start. Until then, the
+    /// application can be one that adds jobs for another application under Quartz's default name.
+    /// </summary>
+    /// <param name="own">What the service has under its own name.</param>
+    /// <param name="isStartedByHost">Whether the host starts the scheduler.</param>
+    /// <param name="isEarlierUsed">Whether any application has used Quartz's default name.</param>
+    public static bool AwaitsStart(Use own, bool isStartedByHost, bool isEarlierUsed) =>
+        own is Use.None && !isStartedByHost && isEarlierUsed;
 
     /// <summary>Returns where a scheduler with a stated name is stored.</summary>
     /// <param name="isEarlierChosen">Whether the service with that name has chosen Quartz's default name.</param>

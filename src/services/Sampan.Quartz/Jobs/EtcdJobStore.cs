@@ -108,6 +108,7 @@ internal sealed partial class EtcdJobStore : IJobStore, IDisposable
         }
 
         _ = _loops.Start("jobs", stop => FollowAsync(isOpen, stop));
+        _ = _loops.Start("first start", _opening.RecordStartAsync);
         _ = _loops.Start("history", _history.RunAsync);
         _ = _loops.Start("node", _node.RunAsync);
         _ = _loops.Start("declarations", _node.DeclareAsync);
@@ -125,7 +126,11 @@ internal sealed partial class EtcdJobStore : IJobStore, IDisposable
     }
 
     /// <inheritdoc/>
-    public ValueTask SchedulerStarted(CancellationToken cancellationToken = default) => SetActive(true);
+    public ValueTask SchedulerStarted(CancellationToken cancellationToken = default)
+    {
+        _opening.SetStarted();
+        return SetActive(true);
+    }
 
     /// <inheritdoc/>
     public ValueTask SchedulerPaused(CancellationToken cancellationToken = default) => SetActive(false);
@@ -239,6 +244,7 @@ internal sealed partial class EtcdJobStore : IJobStore, IDisposable
             await ReadAsync(tables => tables, end.Token).ConfigureAwait(false);
             try
             {
+                await _opening.AdmitChangeAsync(end.Token).ConfigureAwait(false);
                 return await ChangeAsync(jobs => _node.Declarations.Plan(jobs, change), isVerified: true, end.Token)
                     .ConfigureAwait(false);
             }
