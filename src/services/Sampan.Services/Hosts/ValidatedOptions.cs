@@ -18,8 +18,18 @@ internal sealed class ValidatedOptions(IServiceCollection registered, IServicePr
 {
     private const string Reflects = "Creates the options of the application, whose types are not known here.";
 
+    private const string RestartAdvice =
+        "The instance must restart to use this release, because IOptions<T> keeps its first value";
+
     // WebApplicationFactory stops its host twice, and the services can be disposed in between.
     private readonly IConfigurationRoot? _configuration = services.GetService<IConfiguration>() as IConfigurationRoot;
+
+    // For a starting instance, IOptions<T> has the values of the release. For the running one, it has its first values.
+    private enum Instance
+    {
+        Running,
+        Starting,
+    }
 
     /// <summary>Adds it to the services of an application.</summary>
     public static void AddTo(IServiceCollection registered)
@@ -80,6 +90,7 @@ internal sealed class ValidatedOptions(IServiceCollection registered, IServicePr
     }
 
     // Binding options to a configuration registers a source of change tokens with their name.
+    [RequiresDynamicCode(Reflects)]
     [RequiresUnreferencedCode(Reflects)]
     private List<ProgramCheck> ChecksOf<[DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.All)] T>()
         where T : class
@@ -94,41 +105,73 @@ internal sealed class ValidatedOptions(IServiceCollection registered, IServicePr
     }
 
     // What is already wrong, such as an option that this service never uses, must not block every release.
+    [RequiresDynamicCode(Reflects)]
     [RequiresUnreferencedCode(Reflects)]
     private Func<string?>? Prepare<[DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.All)] T>(string name)
         where T : class
     {
-        var before = Validate<T>(name);
-        if (before.Failure is not null)
+        var running = Validate<T>(name, Instance.Running);
+        if (running.Failure is not null)
         {
             return null;
         }
 
+        var starting = Validate<T>(name, Instance.Starting);
+        starting.ReadOptions.ForEach(FixFirstValue);
         return () =>
         {
-            var after = Validate<T>(name);
-            return after.Failure ?? after.Nested.Except(before.Nested, StringComparer.Ordinal).FirstOrDefault();
+            var mistake = Validate<T>(name, Instance.Running).FindNew(running);
+            if (starting.Failure is not null)
+            {
+                return mistake;
+            }
+
+            if (Validate<T>(name, Instance.Starting).FindNew(starting) is { } mistakeAtStart)
+            {
+                return mistakeAtStart;
+            }
+
+            // With this release, the monitors and snapshots of this instance would throw.
+            return mistake is null ? null : $"{RestartAdvice}: {mistake}";
         };
     }
 
+    // Otherwise, a check could be the first reader, and the options would keep the values of a rejected release.
+    private static void FixFirstValue(Action read)
+    {
+        try
+        {
+            read();
+        }
+        catch (Exception)
+        {
+            // The options stay without a value, and the application gets this exception when it reads them.
+        }
+    }
+
+    [RequiresDynamicCode(Reflects)]
     [RequiresUnreferencedCode(Reflects)]
-    private Findings Validate<[DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.All)] T>(string name)
+    private Findings Validate<[DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.All)] T>(
+        string name, Instance instance)
         where T : class
     {
         try
         {
             using var scope = services.CreateScope();
-            var options = services.GetRequiredService<OptionsTrial>()
-                .Run(() => scope.ServiceProvider.GetRequiredService<IOptionsFactory<T>>().Create(name));
+            using var start = new StartingServices(registered, scope.ServiceProvider);
+            var options = services.GetRequiredService<OptionsTrial>().Run(() => instance is Instance.Starting
+                ? start.CreateFactory<T>().Create(name)
+                : scope.ServiceProvider.GetRequiredService<IOptionsFactory<T>>().Create(name));
             var hasAnnotations = scope.ServiceProvider.GetServices<IValidateOptions<T>>()
                 .Any(validator => ValidatesAnnotations(validator, name));
             var nested = hasAnnotations ? NestedAnnotations.FindMistakes(options) : [];
-            return new Findings(Failure: null, [.. nested.Select(one => $"{one.Path}: {one.Result.ErrorMessage}")]);
+            var mistakes = nested.Select(one => $"{one.Path}: {one.Result.ErrorMessage}");
+            return new Findings(Failure: null, [.. mistakes], start.ReadOptions);
         }
         catch (Exception exception)
         {
             // The code belongs to the application, and can throw any exception.
-            return new Findings(exception.Message, Nested: []);
+            return new Findings(exception.Message, Nested: [], ReadOptions: []);
         }
     }
 
@@ -149,5 +192,9 @@ internal sealed class ValidatedOptions(IServiceCollection registered, IServicePr
             && fields.OfType<string>().All(one => string.Equals(one, name, StringComparison.Ordinal));
     }
 
-    private sealed record Findings(string? Failure, string[] Nested);
+    private sealed record Findings(string? Failure, string[] Nested, List<Action> ReadOptions)
+    {
+        public string? FindNew(Findings before) =>
+            Failure ?? Nested.Except(before.Nested, StringComparer.Ordinal).FirstOrDefault();
+    }
 }
