@@ -12,6 +12,8 @@ public sealed class MillionUsersTests(ITestOutputHelper output)
 {
     private const int Users = 1_000_000, Callers = 200, SampleStep = 1000;
 
+    private static readonly TimeSpan _requestTime = TimeSpan.FromSeconds(1);
+
     [Fact]
     public async Task Each_user_gets_exactly_the_limit_and_the_etcd_keys_do_not_grow()
     {
@@ -44,6 +46,7 @@ public sealed class MillionUsersTests(ITestOutputHelper output)
             var count = 0;
             for (var user = first; user < end; user += Callers)
             {
+                var sent = TimeProvider.System.GetTimestamp();
                 var lease = await program.Partitions("api").AcquireAsync($"{user}");
                 if (lease.IsAcquired)
                 {
@@ -51,9 +54,11 @@ public sealed class MillionUsersTests(ITestOutputHelper output)
                     continue;
                 }
 
-                // Only a request that a slow machine has not answered in time has this time to wait.
+                // Only a request that a slow machine has not answered in time is rejected. If its late write is
+                // confirmed before its timer fires, it must wait for the end of that permit.
                 Assert.True(lease.TryGetMetadata(MetadataName.RetryAfter, out var after));
-                Assert.Equal(TimeSpan.FromSeconds(1), after);
+                var isLate = TimeProvider.System.GetElapsedTime(sent) > _requestTime;
+                Assert.True(after == _requestTime || isLate, $"The new user {user} must wait for {after}.");
                 count += await TakeAsync(program, "api", $"{user}") ? 1 : 0;
             }
 
