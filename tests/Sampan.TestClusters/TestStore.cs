@@ -71,9 +71,9 @@ public sealed class TestStore : IAsyncDisposable
         flags.ToDictionary(flag => flag.Name, flag => flag.Value, StringComparer.Ordinal),
         new Dictionary<string, string>(StringComparer.Ordinal),
         filePath: null)) with
-    {
-        SegmentBytes = 8 * 1024 * 1024,
-    };
+        {
+            SegmentBytes = 8 * 1024 * 1024,
+        };
 
     public async Task<TestStore> StartAsync()
     {

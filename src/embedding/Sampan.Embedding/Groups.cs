@@ -1,3 +1,4 @@
+using Sampan.Ambient;
 using Sampan.GroupAccess;
 using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
@@ -42,6 +43,7 @@ public sealed class Groups<TState>
         ulong group, IEnumerable<ulong> voters, CancellationToken cancellation = default)
     {
         Check(group);
+        await RequireNoTransactionAsync().ConfigureAwait(false);
         _ = _store.Raft; // It throws before the start.
         await _store.Creation.CreateAsync(new GroupId(group), [.. voters], cancellation).ConfigureAwait(false);
         return _store.Group<TState>(group);
@@ -55,6 +57,7 @@ public sealed class Groups<TState>
     public async Task DeleteAsync(ulong group, CancellationToken cancellation = default)
     {
         Check(group);
+        await RequireNoTransactionAsync().ConfigureAwait(false);
         var retries = new RequestRetries(_store.Options.RequestTimeout, _store.Time);
         await _store.Host.Replicas.DeleteAsync(new GroupId(group), retries, cancellation).ConfigureAwait(false);
         _store.Forget(group);
@@ -67,6 +70,7 @@ public sealed class Groups<TState>
     public async Task RemoveAsync(ulong group, CancellationToken cancellation = default)
     {
         Check(group);
+        await RequireNoTransactionAsync().ConfigureAwait(false);
         var id = new GroupId(group);
         try
         {
@@ -82,6 +86,9 @@ public sealed class Groups<TState>
 
         _store.Host.Replicas.OnLeft(id);
     }
+
+    private static ValueTask RequireNoTransactionAsync() =>
+        CurrentTransaction.RequireNoneAsync($"The creation or removal of a group {RunningTransaction.CannotJoin}");
 
     private void Check(ulong group)
     {

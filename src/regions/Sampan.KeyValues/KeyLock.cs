@@ -1,5 +1,6 @@
 using System.Diagnostics.Contracts;
 using System.Globalization;
+using Sampan.Ambient;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Regions.Machine.Writes;
 
@@ -91,6 +92,8 @@ public sealed class KeyLock : IAsyncDisposable
                 nameof(lease), $"The lease is {length}; it must be from {_shortestLease} to {_longestLease}.");
         }
 
+        await CurrentTransaction.RequireNoneAsync(RunningTransaction.LockProblem).ConfigureAwait(false);
+
         // The queue outlasts the call, after which the caller may reuse its bytes.
         Bytes name = key.ToArray();
         return isPatient
@@ -109,6 +112,8 @@ public sealed class KeyLock : IAsyncDisposable
             return;
         }
 
+        // A release cannot throw, or the lock would stay held.
+        CurrentTransaction.Enter(transaction: null);
         Unregister();
         await _released.CancelAsync().ConfigureAwait(false);
         await _renewing.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);

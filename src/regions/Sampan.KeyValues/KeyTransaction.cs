@@ -27,7 +27,7 @@ public sealed partial class KeyTransaction
     private bool _hasEnded;
 
     internal KeyTransaction(KeyValueStore store, CancellationToken cancellation) =>
-        (_store, _outer, Cancellation) = (store, store.Running.Value, cancellation);
+        (_store, _outer, Cancellation) = (store, store.Running, cancellation);
 
     /// <summary>Canceled when the caller cancels the transaction, or when its time limit ends.</summary>
     public CancellationToken Cancellation { get; }
@@ -164,17 +164,6 @@ public sealed partial class KeyTransaction
 
             var rest = _writes.Values.SelectMany(own => own).OrderBy(one => one.Order).Select(one => one.Write);
             return ([.. all, .. hasWrites ? rest.Concat(_messages) : []], all.Count);
-        }
-    }
-
-    /// <summary>Throws if the function is running. Its other writes would take effect once for each run.</summary>
-    internal void RefuseOtherWrite()
-    {
-        if (IsRunning)
-        {
-            throw new InvalidOperationException(
-                "The function of a transaction can run several times, so it cannot write through the store or "
-                + "another transaction. Use its own transaction, or write before or after it.");
         }
     }
 

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Runtime.CompilerServices;
+using Sampan.Ambient;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Placement.Rules;
 using Sampan.Ranges;
@@ -28,6 +29,9 @@ namespace Sampan;
 /// </remarks>
 public sealed class KeyValueStore
 {
+    private const string WriteInTransaction = $"A write through the key-value store {RunningTransaction.CannotJoin} "
+        + "In a transaction of the same store, write with its KeyTransaction.";
+
     private readonly RegionRouter _router;
     private readonly LockQueues _locks;
     private readonly Sequences _sequences;
@@ -63,7 +67,7 @@ public sealed class KeyValueStore
     internal StoreRevisions Revisions => new(_router);
 
     /// <summary>The transaction whose function is the caller.</summary>
-    internal AsyncLocal<KeyTransaction?> Running { get; } = new();
+    internal KeyTransaction? Running => KeyAttempt.Find(this)?.Keys;
 
     /// <summary>Names the topics of messages.</summary>
     internal Base.NameScope Scope { get; init; } = Base.NameScope.Default;
@@ -88,7 +92,7 @@ public sealed class KeyValueStore
         Bytes key,
         ReadConsistency consistency = ReadConsistency.Linearizable,
         CancellationToken cancellation = default) =>
-        consistency != ReadConsistency.Local && Running.Value is { } transaction
+        consistency != ReadConsistency.Local && Running is { } transaction
             ? transaction.GetForStoreAsync(key, cancellation)
             : ReadKeyAsync(key, consistency, cancellation);
 
@@ -119,7 +123,7 @@ public sealed class KeyValueStore
         CancellationToken cancellation = default)
     {
         var isOnePoint = consistency is ReadConsistency.Linearizable or ReadConsistency.Snapshot;
-        if (isOnePoint && keys.Count > 1 && Running.Value is not { IsRunning: true })
+        if (isOnePoint && keys.Count > 1 && Running is not { IsRunning: true })
         {
             foreach (var key in keys)
             {
@@ -249,7 +253,7 @@ public sealed class KeyValueStore
     {
         WriteOperation[] writes = [WriteOperation.Put(key.Memory, value.Memory)];
         Limits.Check(writes);
-        Running.Value?.RefuseOtherWrite();
+        await CurrentTransaction.RequireNoneAsync(WriteInTransaction).ConfigureAwait(false);
         ProtectLocks(writes);
         using var span = StartSpan("kv put");
         var result = await _router.WriteAsync(writes, cancellation).ConfigureAwait(false);
@@ -270,8 +274,11 @@ public sealed class KeyValueStore
     /// Sets the rule of a prefix, in place of its previous rule. With users, this needs the role root. Throws a
     /// <see cref="CommandException"/> if the rule names an unknown zone or contradicts another rule.
     /// </summary>
-    public Task SetRuleAsync(KeyRule rule, CancellationToken cancellation = default) =>
-        _directory.SetRuleAsync(rule.ToStored(nameof(rule)), cancellation);
+    public async Task SetRuleAsync(KeyRule rule, CancellationToken cancellation = default)
+    {
+        await CurrentTransaction.RequireNoneAsync($"A rule {RunningTransaction.CannotJoin}").ConfigureAwait(false);
+        await _directory.SetRuleAsync(rule.ToStored(nameof(rule)), cancellation).ConfigureAwait(false);
+    }
 
     /// <summary>Deletes a key, and returns whether it existed.</summary>
     public async ValueTask<bool> DeleteAsync(Bytes key, CancellationToken cancellation = default)
@@ -294,7 +301,7 @@ public sealed class KeyValueStore
     /// </summary>
     public async ValueTask<long> DeleteRangeAsync(Bytes from, Bytes to, CancellationToken cancellation = default)
     {
-        Running.Value?.RefuseOtherWrite();
+        await CurrentTransaction.RequireNoneAsync(WriteInTransaction).ConfigureAwait(false);
         var range = to.IsEmpty ? Base.KeyRange.From(from.Memory) : Base.KeyRange.Between(from.Memory, to.Memory);
         ProtectLocks(
             [.. HeldLocks.Keys.Where(key => range.Contains(key.Span)).Select(key => KeyWrite.Delete(key).Operation)]);
@@ -317,7 +324,7 @@ public sealed class KeyValueStore
 
     /// <summary>
     /// Reserves numbers of a sequence for this caller, and returns the first one. A new sequence begins with 1. Numbers
-    /// are never given twice; some are left out if a caller does not use them.
+    /// are never given twice; some are left out if a caller does not use them, or if its transaction rolls back.
     /// </summary>
     /// <remarks>
     /// This also holds after a restore, a recovery or a rescue: from then on, all sequences continue at the time in
@@ -326,6 +333,9 @@ public sealed class KeyValueStore
     public async ValueTask<long> NextAsync(Bytes sequence, int count = 1, CancellationToken cancellation = default)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(count, 1);
+
+        // As with the sequence of a database, a rollback only leaves numbers out.
+        CurrentTransaction.Enter(transaction: null);
         return await _sequences.NextAsync(sequence, count, cancellation).ConfigureAwait(false);
     }
 
@@ -343,6 +353,12 @@ public sealed class KeyValueStore
         for (var i = 0; i < writes.Length; i++)
         {
             writes[i] = operations[i].OperationIn(Scope);
+        }
+
+        if (Running is { IsRunning: true })
+        {
+            // The transaction would not protect a write that only checks keys either.
+            return ValueTask.FromException<KeyWriteResult>(CurrentTransaction.Refuse(WriteInTransaction));
         }
 
         return ExecuteAsync(writes, isOfLock: false, cancellation);
@@ -400,7 +416,7 @@ public sealed class KeyValueStore
         WriteOperation[] writes, bool isOfLock, CancellationToken cancellation)
     {
         Limits.Check(writes);
-        Running.Value?.RefuseOtherWrite();
+        await RequireNoTransactionAsync(writes).ConfigureAwait(false);
         ProtectLocks(isOfLock ? [] : writes);
         using var span = StartSpan("kv write");
         var result = ResultOf(writes, await _writes.WriteAsync(writes, cancellation).ConfigureAwait(false));
@@ -416,11 +432,7 @@ public sealed class KeyValueStore
             Limits.Check(writes);
         }
 
-        if (Array.Exists(writes, static write => write.IsChange))
-        {
-            Running.Value?.RefuseOtherWrite();
-        }
-
+        await RequireNoTransactionAsync(writes).ConfigureAwait(false);
         ProtectLocks(writes);
         using var span = StartSpan("kv write");
         var result = await commit.RunAsync(writes).ConfigureAwait(false);
@@ -428,6 +440,11 @@ public sealed class KeyValueStore
         span?.SetStatus(ActivityStatusCode.Unset);
         return outcome;
     }
+
+    private static ValueTask RequireNoTransactionAsync(WriteOperation[] writes) =>
+        Array.Exists(writes, static write => write.IsChange)
+            ? CurrentTransaction.RequireNoneAsync(WriteInTransaction)
+            : ValueTask.CompletedTask;
 
     private void ProtectLocks(ReadOnlySpan<WriteOperation> writes)
     {

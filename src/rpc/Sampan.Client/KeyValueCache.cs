@@ -2,6 +2,7 @@ using System.Buffers.Binary;
 using System.Security.Cryptography;
 using System.Text;
 using Microsoft.Extensions.Caching.Distributed;
+using Sampan.Ambient;
 using Sampan.Calls;
 using Sampan.Earlier;
 using Sampan.MultiRaft.Abstractions;
@@ -40,8 +41,13 @@ internal sealed class KeyValueCache(KeyValueStore store, string prefix, TimeProv
     /// <inheritdoc/>
     public async Task<byte[]?> GetAsync(string key, CancellationToken token = default)
     {
+        if (TryFindPending(key, out var pending))
+        {
+            return pending?[HeaderBytes..];
+        }
+
         // This method is outside of the caller's transaction, with which each renewal would conflict.
-        store.Running.Value = null;
+        CurrentTransaction.Enter(transaction: null);
 
         // Another value is a miss, so the application replaces it.
         var found = await _gate.CallAsync(() => FindAsync(key, token)).ConfigureAwait(false);
@@ -86,18 +92,25 @@ internal sealed class KeyValueCache(KeyValueStore store, string prefix, TimeProv
         byte[] entry = [Format, .. new byte[HeaderBytes - 1], .. value];
         BinaryPrimitives.WriteInt64LittleEndian(entry.AsSpan(SlidingAt), options.SlidingExpiration?.Ticks ?? 0);
         BinaryPrimitives.WriteInt64LittleEndian(entry.AsSpan(AbsoluteAt), end?.UtcTicks ?? 0);
-        await _gate.CallAsync(() => ChangeAsync(key, Put, token)).ConfigureAwait(false);
-
-        KeyWrite Put(Bytes stored) =>
-            LifeOf(entry) is { } life ? KeyWrite.Put(stored, entry).ExpireAfter(life) : KeyWrite.Put(stored, entry);
+        await JoinOrStoreAsync(key, entry, token).ConfigureAwait(false);
     }
 
     /// <inheritdoc/>
     public Task RefreshAsync(string key, CancellationToken token = default) => GetAsync(key, token);
 
     /// <inheritdoc/>
-    public Task RemoveAsync(string key, CancellationToken token = default) =>
-        _gate.CallAsync(() => ChangeAsync(key, KeyWrite.Delete, token));
+    public async Task RemoveAsync(string key, CancellationToken token = default)
+    {
+        if (CurrentTransaction.Value is { IsOpen: true })
+        {
+            // HybridCache reads without the context of its caller, so it would not see a removal that only waits. This
+            // also fails the transaction while the cache is unavailable. Other callers can store the old value again
+            // until the commit, so the removal is repeated.
+            await StoreAsync(key, entry: null, token).ConfigureAwait(false);
+        }
+
+        await JoinOrStoreAsync(key, entry: null, token).ConfigureAwait(false);
+    }
 
     // The interface has synchronous methods, but the store has none.
 #pragma warning disable RS0030, VSTHRD002
@@ -116,6 +129,69 @@ internal sealed class KeyValueCache(KeyValueStore store, string prefix, TimeProv
     public void Refresh(string key) => Get(key);
 
     private static TimeSpan Limit(long ticks) => new(Math.Clamp(ticks, 1, KeyWrite.TimeToLiveMax.Ticks));
+
+    // A null entry removes the key.
+    private async Task JoinOrStoreAsync(string key, byte[]? entry, CancellationToken token)
+    {
+        ArgumentNullException.ThrowIfNull(key);
+        if (!await CurrentTransaction.TryJoinAsync(one => new(one.TryJoin(() => Add(one)))).ConfigureAwait(false))
+        {
+            await StoreAsync(key, entry, token).ConfigureAwait(false);
+        }
+
+        void Add(RunningTransaction transaction)
+        {
+            var pending = transaction.StateOf<Dictionary<string, byte[]?>>(this);
+            if (pending.Count == 0)
+            {
+                transaction.AfterCommit(() => Task.WhenAll(pending.Select(one => FollowAsync(one.Key, one.Value))));
+            }
+
+            pending[key] = entry;
+        }
+    }
+
+    private bool TryFindPending(string key, out byte[]? entry)
+    {
+        byte[]? found = null;
+        var isPending = false;
+        for (var one = CurrentTransaction.Value; one is not null && !isPending; one = one.Outer)
+        {
+            one.TryJoin(() => isPending = one.StateOf<Dictionary<string, byte[]?>>(this).TryGetValue(key, out found));
+        }
+
+        entry = found;
+        return isPending;
+    }
+
+    // The transaction has committed, so an exception would make its caller repeat it.
+    private async Task FollowAsync(string key, byte[]? entry)
+    {
+        var storing = JoinOrStoreAsync(key, entry, CancellationToken.None);
+        await storing.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (storing.Exception?.InnerException is { } failure)
+        {
+            store.Warn?.Invoke("a transaction has committed, but its change of the cache has failed, so the entry can "
+                + $"be outdated until it expires: {PlainText.Line(failure.Message)}");
+        }
+    }
+
+    private async Task StoreAsync(string key, byte[]? entry, CancellationToken token)
+    {
+        CurrentTransaction.Enter(transaction: null);
+        await _gate.CallAsync(() => ChangeAsync(key, Change, token)).ConfigureAwait(false);
+
+        KeyWrite Change(Bytes stored)
+        {
+            if (entry is null)
+            {
+                return KeyWrite.Delete(stored);
+            }
+
+            var put = KeyWrite.Put(stored, entry);
+            return LifeOf(entry) is { } life ? put.ExpireAfter(life) : put;
+        }
+    }
 
     private async ValueTask<KeyValue?> FindAsync(string key, CancellationToken token)
     {

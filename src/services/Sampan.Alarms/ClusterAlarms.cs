@@ -113,7 +113,7 @@ public sealed class ClusterAlarms
             var change = text is null
                 ? new EtcdTransaction().Delete(key, revision)
                 : new EtcdTransaction().Put(key, text, revision, lease);
-            var result = await _connection.WriteAsync(change, cancellation).ConfigureAwait(false);
+            var result = await _connection.CommitAsync(change, cancellation).ConfigureAwait(false);
             if (result.IsApplied)
             {
                 return true;

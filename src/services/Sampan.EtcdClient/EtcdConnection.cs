@@ -8,6 +8,7 @@ using Google.Protobuf;
 using Grpc.Core;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
+using Sampan.Ambient;
 using Sampan.Connections;
 using Sampan.Io;
 using Sampan.Protocol.Etcd;
@@ -121,7 +122,16 @@ public sealed class EtcdConnection : IDisposable
     /// The cluster refused the request or did not answer. If <see cref="EtcdException.IsRetryable"/> is true, the
     /// change may have taken effect.
     /// </exception>
+    /// <exception cref="InvalidOperationException">The caller runs in a <see cref="CurrentTransaction"/>.</exception>
     public async Task<EtcdTransactionResult> WriteAsync(EtcdTransaction transaction, CancellationToken cancellation)
+    {
+        await CurrentTransaction.RequireNoneAsync(
+            $"A write of etcd keys {RunningTransaction.CannotJoin}").ConfigureAwait(false);
+        return await CommitAsync(transaction, cancellation).ConfigureAwait(false);
+    }
+
+    /// <summary>Like <see cref="WriteAsync"/>, for Sampan's own records, which belong to no transaction.</summary>
+    internal async Task<EtcdTransactionResult> CommitAsync(EtcdTransaction transaction, CancellationToken cancellation)
     {
         var (attempts, refused) = (0, 0);
         var response = await CallAsync(

@@ -18,8 +18,8 @@ internal static class SkipRequests
         var session = await connection.OpenSessionAsync(cancellation).ConfigureAwait(false);
         await using var withdrawal = session.ConfigureAwait(false);
         var key = $"{PrefixOf(group)}{topic}/{session.LeaseId:x}";
-        await connection.WriteAsync(new EtcdTransaction().Put(key, message, revision: 0, session.LeaseId), cancellation)
-            .ConfigureAwait(false);
+        var put = new EtcdTransaction().Put(key, message, revision: 0, session.LeaseId);
+        await connection.CommitAsync(put, cancellation).ConfigureAwait(false);
         var cache = new KeyRangeCache(connection, EtcdRange.Key(key));
         await using var end = cache.ConfigureAwait(false);
         while ((await cache.ReadNextAsync(cancellation).ConfigureAwait(false)).Keys.Find(key) is { } request)

@@ -2,7 +2,7 @@ namespace Sampan;
 
 /// <summary>
 /// Sends messages, starts sagas and signals them, if and only if the transaction of the calling code commits. Get it
-/// from dependency injection after <c>AddTransactions</c>. The key-value store also needs <c>AddMessageSender</c>.
+/// from dependency injection after <c>AddTransactions</c>.
 /// </summary>
 /// <remarks>
 /// In a database, each call executes a statement on the connection of the transaction, so await it before the next
@@ -17,6 +17,13 @@ public interface IOutbox
     /// <param name="key">Messages with the same key keep the order of their commits. Can be null.</param>
     /// <param name="options">An ID, a tenant, headers, a delay, or raw bytes.</param>
     Task SendAsync<T>(string topic, T value, string? key, MessageOptions? options = null);
+
+    /// <summary>
+    /// Cancels the delayed message that has a <see cref="MessageOptions.Name"/>, for the current tenant. If this
+    /// returns true and the transaction commits, the message is never sent. It returns false if no such message is
+    /// waiting, for example because it has just become due.
+    /// </summary>
+    Task<bool> CancelAsync(string topic, string name);
 
     /// <summary>
     /// Starts a saga of this application, unless a saga with the ID exists. If that saga has another input, the alarm

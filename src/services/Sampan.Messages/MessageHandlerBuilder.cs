@@ -18,6 +18,9 @@ public sealed class MessageHandlerBuilder
 
     internal HandlerSettings Settings { get; private set; }
 
+    /// <summary>The class of the handler.</summary>
+    internal Type? Handler { get; init; }
+
     /// <summary>
     /// Sets the consumer group, which by default is the name of the service. Each group receives every message.
     /// </summary>

@@ -8,6 +8,8 @@ public sealed record MessageOptions
 {
     private const int HeaderBytesMax = 32_000;
 
+    private static readonly TimeSpan _namedDelayMax = TimeSpan.FromDays(3660);
+
     /// <summary>
     /// The ID, with up to 200 characters; by default a new one. A transactional handler handles only the
     /// first message of each type with an ID. If the message has a tenant, its ID is <c>TENANT/ID</c>.
@@ -22,6 +24,13 @@ public sealed record MessageOptions
 
     /// <summary>How long the cluster holds the message back. The topic must then exist.</summary>
     public TimeSpan? Delay { get; init; }
+
+    /// <summary>
+    /// The name of a delayed message, with up to 200 characters. The message replaces a waiting one that has the same
+    /// name, topic and tenant, and <see cref="IOutbox.CancelAsync"/> cancels it. It needs a transaction, in whose
+    /// database it waits until it is due.
+    /// </summary>
+    public string? Name { get; init; }
 
     /// <summary>
     /// Whether the value is stored as it is, and not as JSON. It must be a <c>byte[]</c>, or a string for UTF-8.
@@ -48,6 +57,16 @@ public sealed record MessageOptions
         if (Delay < TimeSpan.Zero)
         {
             throw Wrong(nameof(Delay), $"{Delay}; it must not be negative");
+        }
+
+        if (Name is not null && !MessageHeaders.IsId(Name))
+        {
+            throw Wrong(nameof(Name), $"\"{PlainText.Name(Name)}\"; it must have 1 to 200 printable characters");
+        }
+
+        if (Name is not null && (Delay is null || Delay > _namedDelayMax))
+        {
+            throw Wrong(nameof(Delay), $"{Delay?.ToString() ?? "missing"}; with a Name, it must be 0 to 3,660 days");
         }
 
         if (headers.Select(header => header.Key).FirstOrDefault(IsReserved) is { } reserved)

@@ -2,6 +2,7 @@ using System.Data.Common;
 using Microsoft.Extensions.DependencyInjection;
 using Sampan.Messaging;
 using Sampan.Outbox;
+using Sampan.Sending;
 using Sampan.SqlTransactions;
 
 namespace Sampan;
@@ -18,6 +19,13 @@ public sealed class MessageOutbox
 
     internal MessageOutbox(IServiceProvider services) => _services = services;
 
+    private MessageWriter Writer => _services.GetRequiredService<MessageWriter>();
+
+    private CurrentOutbox Current => _services.GetRequiredService<CurrentOutbox>();
+
+    private OutboxStore Store => _services.GetService<OutboxStore>()
+        ?? throw new InvalidOperationException("MessageOutbox needs AddTransactions for a SQL database.");
+
     /// <summary>Stores a message. Other transactions that send the same key wait until this one ends.</summary>
     /// <param name="transaction">A transaction in a database of <c>AddTransactions</c>.</param>
     /// <param name="topic">The topic.</param>
@@ -32,15 +40,41 @@ public sealed class MessageOutbox
         DbTransaction transaction, string topic, T value, string? key, MessageOptions options, CancellationToken stop)
     {
         ArgumentNullException.ThrowIfNull(transaction);
-        var message = _services.GetRequiredService<MessageWriter>().Write(topic, value, key, options);
-        if (_services.GetService<RecordedMessages>() is null)
+        if (await IsCurrentAsync(transaction).ConfigureAwait(false))
         {
-            // Without a cluster, no relay would ever send the row. In a test, the row stays in its table.
-            SampanMessageExtensions.ClusterOf(_services);
+            await Current.SendAsync(topic, value, key, options).ConfigureAwait(false);
+            return;
         }
 
-        var expect = await _services.GetRequiredService<OutboxStore>()
-            .InsertAsync(transaction, [message], state: null, stop).ConfigureAwait(false);
+        var message = Writer.Write(topic, value, key, options);
+        var storing = message.Name is null
+            ? Store.InsertAsync(transaction, [message], state: null, stop)
+            : Store.ScheduleAsync(transaction, message, stop);
+        var expect = await storing.ConfigureAwait(false);
         expect();
     }
+
+    /// <summary>Like <see cref="IOutbox.CancelAsync"/>, in this transaction.</summary>
+    public async Task<bool> CancelAsync(DbTransaction transaction, string topic, string name, CancellationToken stop)
+    {
+        ArgumentNullException.ThrowIfNull(transaction);
+        if (await IsCurrentAsync(transaction).ConfigureAwait(false))
+        {
+            return await Current.CancelAsync(topic, name).ConfigureAwait(false);
+        }
+
+        var named = CurrentOutbox.EntryOfName(Writer, topic, name, isOfCode: false);
+        return await Store.CancelAsync(transaction, named, stop).ConfigureAwait(false);
+    }
+
+    // A row that was inserted at once would overtake the messages that the current transaction keeps until its commit.
+    private static async Task<bool> IsCurrentAsync(DbTransaction transaction) =>
+        await CurrentTransaction.FindOpenAsync().ConfigureAwait(false) switch
+        {
+            null => false,
+            SqlAttempt attempt when attempt.Session?.Transaction == transaction => true,
+            _ => throw CurrentTransaction.Refuse(
+                "MessageOutbox has got a second transaction, which would commit even if the running one rolls back. "
+                + "Send with IOutbox."),
+        };
 }

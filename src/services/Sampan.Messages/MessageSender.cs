@@ -2,6 +2,8 @@ using System.Diagnostics;
 using Confluent.Kafka;
 using Microsoft.Extensions.DependencyInjection;
 using Sampan.Messaging;
+using Sampan.Outbox;
+using Sampan.Sending;
 using Sampan.SqlTransactions;
 using Sampan.Transactional;
 
@@ -11,23 +13,23 @@ namespace Sampan;
 /// Sends values as JSON messages. Get it from dependency injection; any thread can use it. A call returns when a
 /// majority of the members has the message on disk. It retries for up to 30 seconds without storing the message twice,
 /// and then throws a <see cref="KafkaException"/>. After an exception or a cancellation, the message may still be
-/// stored. In transactional code, a call joins the transaction instead, as with <see cref="IOutbox"/>.
+/// stored. In a transaction, a call joins the transaction instead, as with <see cref="IOutbox"/>.
 /// </summary>
 public sealed class MessageSender
 {
     private readonly MessageWriter _writer;
-    private readonly CurrentTransaction _transaction;
-    private readonly RecordedMessages? _recorded;
+    private readonly CurrentOutbox _outbox;
+    private readonly RecordedEntries? _recorded;
 
     // A test has no cluster.
     private readonly QueueClient? _client;
 
     internal MessageSender(IServiceProvider services)
     {
-        _recorded = services.GetService<RecordedMessages>();
+        _recorded = services.GetService<RecordedEntries>();
         _client = _recorded is null ? services.GetRequiredService<QueueClient>() : null;
         _writer = services.GetRequiredService<MessageWriter>();
-        _transaction = services.GetRequiredService<CurrentTransaction>();
+        _outbox = services.GetRequiredService<CurrentOutbox>();
     }
 
     /// <summary>Sends a message. The topic is created if it does not exist.</summary>
@@ -58,10 +60,17 @@ public sealed class MessageSender
     /// <param name="stop">Ends the wait for the acknowledgment.</param>
     public async Task SendAsync<T>(string topic, T value, string? key, MessageOptions options, CancellationToken stop)
     {
-        if (_transaction.Value is { } transaction
-            && await _writer.TryJoinAsync(transaction, topic, value, key, options).ConfigureAwait(false))
+        ArgumentNullException.ThrowIfNull(options);
+        if (await _outbox.TryJoinAsync(topic, value, key, options).ConfigureAwait(false))
         {
             return;
+        }
+
+        if (options.Name is not null)
+        {
+            throw new InvalidOperationException(
+                $"The message for {topic} has a Name, so it needs a database in which it can wait. Send it in a "
+                + "handler or a step with [Transactional], or in Transactions.RunAsync.");
         }
 
         if (_client is null)

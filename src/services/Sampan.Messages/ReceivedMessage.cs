@@ -1,4 +1,5 @@
 using System.Collections.ObjectModel;
+using Sampan.Inbox;
 
 namespace Sampan;
 
@@ -26,9 +27,9 @@ public sealed class ReceivedMessage<T>(T value)
     /// This message as a call for <see cref="Transactions{TDatabase}"/>, in a handler that runs its own transactions.
     /// If one of them refuses the call, the message becomes a dead letter.
     /// </summary>
-    public SagaCall Inbox
-    {
-        get => field ??= new SagaCall(Id, "message", isFinal: true) { IsMessage = true };
-        internal init;
-    }
+    public SagaCall Inbox =>
+        field ??= new SagaCall(Call ?? InboxCall.OfMessage(Id, "message", tenant: null, type: null));
+
+    /// <summary>What the inbox records; null if a test has created the message.</summary>
+    internal InboxCall? Call { get; init; }
 }

@@ -5,9 +5,12 @@ using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Sampan.Messaging;
+using Sampan.Outbox;
 using Sampan.Records;
+using Sampan.Sending;
 using Sampan.SqlTransactions;
 using Sampan.Steps;
+using Sampan.Transactional;
 
 namespace Sampan;
 
@@ -49,10 +52,13 @@ public static class SampanMessageExtensions
     public static MessageHandlerBuilder AddMessageHandler<T, THandler>(this IServiceCollection services, string topic)
         where THandler : IMessageHandler<T>
     {
-        var builder = new MessageHandlerBuilder(TopicNames.Check(topic, nameof(topic)), typeof(T));
+        var builder = new MessageHandlerBuilder(TopicNames.Check(topic, nameof(topic)), typeof(T))
+        {
+            Handler = typeof(THandler),
+        };
         services.AddMessageSender().AddStallAlarms().AddHostedService(provider => new GroupClaim(
             ClientOf(provider),
-            ClusterOf(provider),
+            TransactionServices.ClusterOf(provider),
             () => provider.GetServices<MessageHandlerBuilder>().Select(one => Complete(one, provider).Group)
                 .OfType<string>().Distinct(StringComparer.Ordinal)));
         services.AddSingleton(builder).AddSingleton(provider =>
@@ -112,50 +118,27 @@ public static class SampanMessageExtensions
         }
 
         KafkaLibrary.PreferPackaged();
-        SampanSagaExtensions.AddWorkContext(services);
-        services.AddLogging().TryAddSingleton(provider => new Stalls(SampanSagaExtensions.TimeOf(provider)));
-        services.TryAddSingleton<IOutbox>(provider => new CurrentOutbox(provider));
-        services.AddHealthChecks().AddCheck<Stalls>("sampan-messages");
+        TransactionServices.AddWorkContext(services);
+        services.AddStalls().TryAddSingleton<IOutbox>(provider => provider.GetRequiredService<CurrentOutbox>());
         return services
+            .AddSingleton(provider => new CurrentOutbox(provider))
+            .AddSingleton(provider => new MessageOutbox(provider))
+            .AddSingleton<IOutboxTarget>(provider => new QueueTarget(provider))
+            .AddSingleton(provider => new KeyDelays(provider))
+            .AddHostedService(provider => provider.GetRequiredService<KeyDelays>())
             .AddSingleton(provider => new MessageFormat(provider))
             .AddSingleton(provider => new QueueClient(provider))
             .AddSingleton(provider => new MessageWriter(
                 provider.GetRequiredService<MessageFormat>(),
                 provider.GetRequiredService<CurrentTenant>(),
-                MessageFormat.BatchBytesOf(provider))
-            {
-                Recorded = provider.GetService<RecordedMessages>(),
-            })
+                MessageFormat.BatchBytesOf(provider),
+                TransactionServices.TimeOf(provider)))
             .AddSingleton(provider => new MessageSender(provider));
     }
-
-    /// <summary>Adds the alarms for handlers and outboxes that make no progress.</summary>
-    internal static IServiceCollection AddStallAlarms(this IServiceCollection services)
-    {
-        if (services.Any(service => service.ServiceType == typeof(StallAlarms)))
-        {
-            return services;
-        }
-
-        return services.AddMessaging()
-            .AddSingleton(provider => new StallAlarms(
-                provider.GetRequiredService<Stalls>(), ClusterOf(provider), LoggerOf(provider)))
-            .AddClusterService<StallAlarms>();
-    }
-
-    /// <summary>Runs a registered service in the background, if the application has a cluster.</summary>
-    internal static IServiceCollection AddClusterService<TService>(this IServiceCollection services)
-        where TService : IHostedService => services.AddSingleton<IHostedService>(provider =>
-        provider.GetService<EtcdSharedSession>() is null ? new NoService() : provider.GetRequiredService<TService>());
 
     /// <summary>Returns the logger of the package.</summary>
     internal static ILogger LoggerOf(IServiceProvider provider) =>
         provider.GetRequiredService<ILoggerFactory>().CreateLogger("Sampan.Messages");
-
-    /// <summary>Returns the connection, or throws if the application has none.</summary>
-    internal static EtcdSharedSession ClusterOf(IServiceProvider provider) =>
-        provider.GetService<EtcdSharedSession>() ?? throw new InvalidOperationException(
-            "Messages need the connection to a cluster: call AddSampanServices or AddEtcdClient too.");
 
     private static QueueClient ClientOf(IServiceProvider provider) => provider.GetRequiredService<QueueClient>();
 
@@ -168,7 +151,7 @@ public static class SampanMessageExtensions
             .Where(one => (one.Settings.Topic, one.Settings.Group) == (settings.Topic, settings.Group)).ToList();
         if (handlers[^1].Builder != builder)
         {
-            return new NoService();
+            return new TransactionServices.NoService();
         }
 
         if (handlers.DistinctBy(one => one.Type).Count() > 1 && handlers.Find(IsUnnamed) is { } unnamed)
@@ -180,7 +163,8 @@ public static class SampanMessageExtensions
 
         var group = new HandlerGroup(provider, ClientOf(provider).Json, settings);
         handlers.ForEach(handler => group.Add(handler.Call));
-        return new TopicConsumer(ClientOf(provider), ClusterOf(provider), settings, group.CallAsync);
+        var cluster = TransactionServices.ClusterOf(provider);
+        return new TopicConsumer(ClientOf(provider), cluster, settings, group.CallAsync);
 
         bool IsUnnamed(Handler one) => !one.Settings.IsRaw && !MessageTypes.IsAnyJson(one.Type)
             && !MessageTypes.IsNamed(one.Type, ClientOf(provider).Json);
@@ -194,10 +178,5 @@ public static class SampanMessageExtensions
     private sealed record Handler(MessageHandlerBuilder Builder, HandlerSettings Settings, IHandlerCall Call)
     {
         public Type Type => Call.Message;
-    }
-
-    private sealed class NoService : BackgroundService
-    {
-        protected override Task ExecuteAsync(CancellationToken stoppingToken) => Task.CompletedTask;
     }
 }

@@ -2,6 +2,9 @@ using System.Text.Json;
 using Confluent.Kafka;
 using Microsoft.Extensions.DependencyInjection;
 using Sampan.Messaging;
+using Sampan.Orders;
+using Sampan.Outbox;
+using Sampan.Sending;
 using Sampan.SqlTransactions;
 using Sampan.Steps;
 using Sampan.Transactional;
@@ -23,7 +26,7 @@ namespace Sampan;
 public sealed class TransactionTester : IAsyncDisposable
 {
     private readonly ServiceProvider _services;
-    private readonly RecordedMessages _recorded = new();
+    private readonly RecordedEntries _recorded = new();
 
     /// <summary>Creates the services. No hosted service starts.</summary>
     /// <param name="configure">Adds the database, <c>AddTransactions</c>, and what the classes inject.</param>
@@ -32,7 +35,6 @@ public sealed class TransactionTester : IAsyncDisposable
         ArgumentNullException.ThrowIfNull(configure);
         var services = new ServiceCollection();
         configure(services);
-        services.AddSingleton(new KeyOrders.Recorder(order => _recorded.Add([OutgoingMessage.Of(order)])));
         _services = services.AddMessaging().AddSingleton(_recorded).BuildServiceProvider(validateScopes: true);
     }
 
@@ -136,9 +138,9 @@ public sealed class TransactionTester : IAsyncDisposable
     /// <inheritdoc/>
     public ValueTask DisposeAsync() => _services.DisposeAsync();
 
-    private IEnumerable<SagaOrder> OrdersOf(string name) => _recorded.ToList().Select(message => message.ReadOrder())
+    private IEnumerable<SagaOrder> OrdersOf(string name) => _recorded.ToList().Select(SagaOutbox.OrderOf)
         .OfType<SagaOrder>().Where(order => string.Equals(order.Name, name, StringComparison.Ordinal));
 
-    private Delivery DeliveryOf(OutgoingMessage message, string receiver) => new(
+    private Delivery DeliveryOf(OutboxEntry message, string receiver) => new(
         _services, new ConsumeResult<byte[]?, byte[]?> { Message = message.ToKafka() }, receiver, attempt: 1);
 }

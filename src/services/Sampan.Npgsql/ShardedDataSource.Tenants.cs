@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Configuration;
 using Npgsql;
+using Sampan.Ambient;
 using Sampan.Documents;
 using Sampan.Sharding;
 using Sampan.Sharding.Administration;
@@ -197,7 +198,7 @@ public sealed partial class ShardedDataSource
             ShardOperations.DefaultTimeout,
             cancellation);
 
-    private Task<bool> ChangeAsync(
+    private async Task<bool> ChangeAsync(
         string operation,
         string tenant,
         Func<ShardsRun, Task<int>> change,
@@ -205,11 +206,14 @@ public sealed partial class ShardedDataSource
         TimeSpan timeout,
         CancellationToken cancellation)
     {
+        await CurrentTransaction.RequireNoneAsync($"The change of a tenant {RunningTransaction.CannotJoin}")
+            .ConfigureAwait(false);
         var cluster = MapSource.FindCluster(_configuration, Name) ?? throw new InvalidOperationException(
             $"The tenants of {Name} cannot be changed, because the map is not in a cluster. Call AddSampanServices "
             + "before AddShardedNpgsql or AddShardedDbContext.");
-        return Operations.RunAsync(
-            operation, tenant, timeout, stop => ShardOperations.WithResultAsync(RunAsync(stop)), cancellation);
+        return await Operations.RunAsync(
+            operation, tenant, timeout, stop => ShardOperations.WithResultAsync(RunAsync(stop)), cancellation)
+            .ConfigureAwait(false);
 
         async Task RunAsync(CancellationToken stop)
         {

@@ -45,13 +45,21 @@ public static class ShardedNpgsqlExtensions
         return builder;
     }
 
+    /// <summary>
+    /// States that a context of <c>AddDbContextPool</c> or <c>AddDbContextFactory</c> keeps no connection of a tenant,
+    /// for example because its database is outside of all shard maps. Without this, such a context stops the start.
+    /// </summary>
+    /// <typeparam name="TContext">The class of the context.</typeparam>
+    public static IServiceCollection AllowPooledContext<TContext>(this IServiceCollection services)
+        where TContext : class => services.AddSingleton(new SharedContexts.Allowed(typeof(TContext)));
+
     // A wrong map stops the start, and not the first request.
     private sealed class MapAtStart(IServiceCollection services, IServiceProvider provider, string name)
         : IHostedService
     {
         public Task StartAsync(CancellationToken cancellationToken)
         {
-            SharedContexts.Report(services, provider, name);
+            SharedContexts.RequireNone(services, provider, name);
             return Task.FromResult(provider.GetRequiredKeyedService<ShardedDataSource>(name));
         }
 

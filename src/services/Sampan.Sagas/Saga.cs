@@ -1,7 +1,7 @@
 using Microsoft.Extensions.DependencyInjection;
+using Sampan.Orders;
 using Sampan.Records;
 using Sampan.Running;
-using Sampan.Transactional;
 
 namespace Sampan;
 
@@ -15,13 +15,13 @@ public sealed class Saga<T>
     private readonly SagaContext _context;
     private readonly SagaStarter _starter;
     private readonly SagaOrders<T> _orders;
-    private readonly CurrentTransaction _transaction;
+    private readonly SagaOutbox _outbox;
 
     internal Saga(SagaContext context, SagaHost host, SagaOrders<T> orders, IServiceProvider services)
     {
         _context = context;
         _orders = orders;
-        _transaction = services.GetRequiredService<CurrentTransaction>();
+        _outbox = services.GetRequiredService<SagaOutbox>();
         _starter = new SagaStarter(context, host) { Tenants = services.GetRequiredService<CurrentTenant>() };
         Host = host;
         Runner = new SagaOrderRunner(context, _starter, services.GetRequiredService<EtcdSharedSession>().Connection);
@@ -107,7 +107,7 @@ public sealed class Saga<T>
 
     private async Task<SagaResult> RunAsync(SagaRecord record, string? id, CancellationToken stop)
     {
-        await _transaction.RequireNoneAsync(
+        await CurrentTransaction.RequireNoneAsync(
             $"The saga {_orders.Name} cannot run inside a transaction, which may still roll back. Call StartAsync, "
             + "which starts it after the commit.").ConfigureAwait(false);
         return await _starter.RunAsync(record, id, stop).ConfigureAwait(false);
@@ -116,7 +116,7 @@ public sealed class Saga<T>
     private async Task<SagaResult> StartAsync(SagaRecord record, string? id, CancellationToken stop)
     {
         var order = new SagaOrder { Name = _orders.Name, Id = id, Start = record };
-        if (_transaction.Value is { } transaction && await transaction.TryAddAsync(order).ConfigureAwait(false))
+        if (await _outbox.TryJoinAsync(order).ConfigureAwait(false))
         {
             return new SagaResult(order.ShownId, SagaState.Running);
         }
@@ -126,7 +126,7 @@ public sealed class Saga<T>
 
     private async Task<SignalOutcome> SendAsync(SagaOrder signal, CancellationToken stop)
     {
-        await _transaction.RequireNoneAsync(
+        await CurrentTransaction.RequireNoneAsync(
             $"Inside a transaction, a signal for the saga {_orders.Name} has no outcome yet. Send it with IOutbox, "
             + "which delivers it after the commit.").ConfigureAwait(false);
         return await Runner.SignalAsync(signal, stop).ConfigureAwait(false) ?? SignalOutcome.NotFound;

@@ -2,11 +2,12 @@ using System.Diagnostics.CodeAnalysis;
 using System.Text.Json;
 using Microsoft.AspNetCore.Http;
 using Sampan.Steps;
+using Sampan.Transactional;
 
 namespace Sampan;
 
 /// <summary>What a service answers to a saga. Endpoints return it as their result.</summary>
-public sealed class SagaAnswer : IResult
+public sealed class SagaAnswer : IResult, IRefusal
 {
     private SagaAnswer(int status, string reason)
     {
@@ -22,6 +23,9 @@ public sealed class SagaAnswer : IResult
 
     /// <summary>Why the call has no effect; empty if it is done.</summary>
     public string Reason { get; }
+
+    /// <inheritdoc/>
+    string? IRefusal.Refusal => IsDone ? null : Reason;
 
     /// <summary>Whether the call has taken effect.</summary>
     internal bool IsDone => Status == StatusCodes.Status200OK;
@@ -50,6 +54,17 @@ public sealed class SagaAnswer : IResult
     /// <summary>The call has taken effect, and this function returns the JSON of its result.</summary>
     internal static SagaAnswer DoneWithJson(Func<JsonSerializerOptions?, string> write) =>
         new(StatusCodes.Status200OK, string.Empty) { WriteResult = write };
+
+    /// <summary>Returns the answer for what a loop has returned.</summary>
+    internal static SagaAnswer Of(WorkResult result)
+    {
+        if (result.Refusal is { } reason)
+        {
+            return Refused(reason);
+        }
+
+        return result.WriteJson() is { } json ? DoneWithJson(_ => json) : Done;
+    }
 
     /// <summary>The request is not the call of a saga.</summary>
     internal static SagaAnswer Wrong(string reason) => new(StatusCodes.Status400BadRequest, reason);

@@ -3,9 +3,11 @@ using System.Text;
 using System.Text.Json;
 using Grpc.Core;
 using Microsoft.AspNetCore.Http;
+using Sampan.Calls;
 using Sampan.Inbox;
 using Sampan.Records;
 using Sampan.Steps;
+using Sampan.Transactional;
 
 namespace Sampan;
 
@@ -19,10 +21,12 @@ public sealed class SagaCall
     public const string HeaderName = "Idempotency-Key";
 
     /// <summary>The header with the tenant of a saga or a message.</summary>
-    internal const string TenantHeaderName = "sampan-tenant";
+    internal const string TenantHeaderName = Outbox.OutboxEntry.TenantHeader;
 
     private const string Undo = "undo";
     private const string Final = "final";
+
+    private InboxCall? _inbox;
 
     /// <summary>Creates a call. Create a new one for each arrival of the same request.</summary>
     /// <param name="saga">The UUID of the saga, or the key that a client repeats with each retry.</param>
@@ -31,6 +35,10 @@ public sealed class SagaCall
     /// <param name="isFinal">Whether the step must succeed, because an earlier one cannot be undone.</param>
     public SagaCall(string saga, string step, bool isUndo = false, bool isFinal = false) =>
         (Saga, Step, IsUndo, IsFinal) = (saga, step, isUndo, isFinal);
+
+    /// <summary>Creates the call of a handler that runs its own transactions.</summary>
+    internal SagaCall(InboxCall message)
+        : this(message.Id, message.Step, isFinal: true) => _inbox = message;
 
     private SagaCall(string problem)
         : this(string.Empty, string.Empty) => Problem = problem;
@@ -45,7 +53,8 @@ public sealed class SagaCall
     public bool IsUndo { get; }
 
     /// <summary>Whether this call confirms a reservation. Its step is then <c>NAME.confirm</c>.</summary>
-    public bool IsConfirm => !IsUndo && !IsMessage && Step.EndsWith(".confirm", StringComparison.Ordinal);
+    public bool IsConfirm => Inbox.Kind is InboxCall.Kinds.Step or InboxCall.Kinds.RequiredStep
+        && Step.EndsWith(InboxCall.ConfirmSuffix, StringComparison.Ordinal);
 
     /// <summary>
     /// Whether the step must succeed, because an earlier one cannot be undone. If it is refused, it is called again.
@@ -67,8 +76,8 @@ public sealed class SagaCall
     /// <summary>The tenant of the saga, in the application that executes it.</summary>
     internal Tenants.Tenant? Tenant { get; set; }
 
-    /// <summary>The transactions that the application runs for this call.</summary>
-    internal InboxUses Uses { get; } = new();
+    /// <summary>The call as an inbox records it.</summary>
+    internal InboxCall Inbox => LazyInitializer.EnsureInitialized(ref _inbox, Describe);
 
     /// <summary>The response that answers this call; null unless it comes from <see cref="BindAsync"/>.</summary>
     internal CallResponse? Response { get; private set; }
@@ -81,26 +90,11 @@ public sealed class SagaCall
         _ => CallKind.Run,
     };
 
-    /// <summary>Whether this is the delivery of a message, which has no result.</summary>
-    internal bool IsMessage { get; init; }
-
-    /// <summary>The class of the message; null if it has none.</summary>
-    internal string? MessageType { get; init; }
-
-    /// <summary>The groups of the message's handlers that have the name of the service.</summary>
-    internal IReadOnlyList<DerivedGroup> Groups { get; set; } = [];
-
-    /// <summary>Whether the application that executes the saga calls its own code.</summary>
-    internal bool IsStepInCode { get; init; }
-
-    /// <summary>Whether the key has arrived in the header, where its ID is a UUID.</summary>
-    internal bool IsFromHeader { get; private set; }
+    /// <summary>Who has chosen the ID.</summary>
+    internal InboxCall.Origins Origin { get; set; }
 
     /// <summary>The JSON options of the application; null for the defaults of ASP.NET Core.</summary>
     internal JsonSerializerOptions? Json { get; set; }
-
-    /// <summary>The tenant within which the ID is unique; null if it is unique among all tenants.</summary>
-    internal Tenants.Tenant? IdOwner { get; init; }
 
     /// <summary>Why the request is not the call of a saga; null if it is.</summary>
     internal string? Problem { get; }
@@ -116,7 +110,7 @@ public sealed class SagaCall
         if (httpContext.Features.Get<SagaCall>() is not { } call)
         {
             call = Read(httpContext);
-            call.Response = CallResponse.Watch(httpContext, call.Uses);
+            call.Response = CallResponse.Watch(httpContext, call.Inbox.Uses);
             httpContext.Features.Set(call);
         }
 
@@ -127,7 +121,7 @@ public sealed class SagaCall
     internal static SagaCall Read(HttpContext request)
     {
         var call = Parse(request.Request.Headers[HeaderName].ToString());
-        call.IsFromHeader = true;
+        call.Origin = InboxCall.Origins.Remote;
         call.Json = LossWarnings.ForResults(request.RequestServices);
         call.Tenant = Tenants.Tenant.Parse(request.Request.Headers[TenantHeaderName]);
         return call;
@@ -151,32 +145,35 @@ public sealed class SagaCall
     }
 
     /// <summary>Returns the exception with which a refusal of the inbox ends the application's code.</summary>
-    internal Exception ExceptionOf(SagaAnswer refusal)
+    internal Exception ExceptionOf(string refusal)
     {
         if (Response is { IsGrpc: true })
         {
-            var trailers = new Metadata { { RefusalHeader.Name, RefusalHeader.ValueOf(refusal.Reason) } };
-            return new RpcException(new Status(StatusCode.Aborted, refusal.Reason), trailers);
+            var trailers = new Metadata { { RefusalHeader.Name, RefusalHeader.ValueOf(refusal) } };
+            return new RpcException(new Status(StatusCode.Aborted, refusal), trailers);
         }
 
-        return new SagaRefusedException(refusal.Reason) { IsOfInbox = true };
+        return new SagaRefusedException(refusal) { IsOfInbox = true };
     }
 
-    /// <summary>Returns the JSON of a result for the inbox; null if there is none. Throws if it is too large.</summary>
-    internal string? WriteResult(SagaAnswer answer)
+    /// <summary>Returns the answer of the application's code as the loop needs it.</summary>
+    internal async Task<WorkResult> ResultOfAsync(Task<SagaAnswer> code)
     {
-        var json = answer.WriteResult?.Invoke(Json);
-        return Encoding.UTF8.GetByteCount(json ?? string.Empty) is var size and > SagaJson.ValuesBytesMax
-            ? throw new InvalidOperationException(
-                $"The result of {Step} has {size:N0} bytes as JSON; it can have {SagaJson.ValuesBytesMax:N0}.")
-            : json;
+        var answer = await code.ConfigureAwait(false)
+            ?? throw new InvalidOperationException("The step has returned null instead of a SagaAnswer.");
+        if (!answer.IsDone)
+        {
+            return WorkResult.Refused(answer.Reason);
+        }
+
+        return answer.WriteResult is { } write ? WorkResult.DoneWith(() => write(Json)) : WorkResult.Done;
     }
 
-    /// <summary>When the saga began, which UUIDs of version 7 contain; otherwise null.</summary>
-    internal DateTime? FindStart() => Guid.TryParse(Saga, out var uuid) && uuid.Version == 7
-        ? DateTime.UnixEpoch.AddMilliseconds(
-            long.Parse(uuid.ToString("N").AsSpan(0, 12), NumberStyles.HexNumber, CultureInfo.InvariantCulture))
-        : null;
+    private InboxCall Describe()
+    {
+        var step = IsFinal ? InboxCall.Kinds.RequiredStep : InboxCall.Kinds.Step;
+        return InboxCall.OfStep(IsUndo ? InboxCall.Kinds.Undo : step, Saga, Step, Origin);
+    }
 
     private string? FindMistake(CallKind kind)
     {

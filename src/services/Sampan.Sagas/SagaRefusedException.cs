@@ -1,7 +1,10 @@
+using Microsoft.AspNetCore.Http;
+using Sampan.Transactional;
+
 namespace Sampan;
 
 /// <summary>A step refuses to run. Its changes are rolled back, and the saga undoes its earlier steps.</summary>
-public sealed class SagaRefusedException : Exception
+public sealed class SagaRefusedException : Exception, IRefusal, IRefusedRequest
 {
     /// <summary>Refuses without a reason.</summary>
     public SagaRefusedException()
@@ -19,6 +22,12 @@ public sealed class SagaRefusedException : Exception
         : base(message, innerException)
     {
     }
+
+    /// <inheritdoc/>
+    string IRefusal.Refusal => Message;
+
+    /// <inheritdoc/>
+    int? IRefusedRequest.Status => IsOfInbox ? StatusCodes.Status422UnprocessableEntity : null;
 
     /// <summary>Whether an inbox has refused the call, so that its transaction is known to have no effect.</summary>
     internal bool IsOfInbox { get; init; }

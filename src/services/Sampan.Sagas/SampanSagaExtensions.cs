@@ -9,6 +9,7 @@ using Microsoft.Extensions.Http;
 using Microsoft.Extensions.Logging;
 using Sampan.Claims;
 using Sampan.Json;
+using Sampan.Orders;
 using Sampan.Records;
 using Sampan.Running;
 using Sampan.Steps;
@@ -65,7 +66,8 @@ public static class SampanSagaExtensions
         configure(builder);
         var definition = builder.Build(name);
         AddSagaClient(services);
-        AddWorkContext(services);
+        TransactionServices.AddWorkContext(services);
+        SagaOutbox.AddTo(services);
         foreach (var client in definition.Steps.Select(step => step.Http?.Client).OfType<string>())
         {
             StepClients.Add(services, client);
@@ -106,18 +108,6 @@ public static class SampanSagaExtensions
         {
             using var entered = EnterTenant(context.HttpContext);
             return await next(context).ConfigureAwait(false);
-        });
-    }
-
-    /// <summary>Adds what passes from a request to its sagas and messages.</summary>
-    internal static void AddWorkContext(IServiceCollection services)
-    {
-        services.TryAddSingleton<CurrentTransaction>();
-        services.AddCurrentTenant().AddHttpContextAccessor();
-        services.TryAddSingleton(provider =>
-        {
-            var requests = provider.GetRequiredService<IHttpContextAccessor>();
-            return new RequestScope(() => requests.HttpContext?.RequestServices);
         });
     }
 
@@ -169,13 +159,6 @@ public static class SampanSagaExtensions
     internal static JsonTypeInfo<T> TypeOf<T>(IServiceProvider provider) =>
         ResultType.JsonOf<T>(ResultType.OptionsOf(provider));
 
-    /// <summary>Returns the clock of the application.</summary>
-    [SuppressMessage("ApiDesign", "RS0030", Justification = "Without a cluster, nothing else provides a clock.")]
-    internal static TimeProvider TimeOf(IServiceProvider provider) =>
-        provider.GetService<EtcdSharedSession>()?.Connection.Time
-        ?? provider.GetService<TimeProvider>()
-        ?? TimeProvider.System;
-
     private static IDisposable? EnterTenant(HttpContext http)
     {
         var tenants = http.RequestServices.GetService<CurrentTenant>() ?? throw new InvalidOperationException(
@@ -197,7 +180,7 @@ public static class SampanSagaExtensions
         new SagaInput<T>(definition.Name, InputTypeOf<T>(definition.Name, provider), definition.HasCode),
         builder.CreateSelection(provider),
         provider.GetRequiredService<CurrentTenant>(),
-        TimeOf(provider));
+        TransactionServices.TimeOf(provider));
 
     private static Saga<T> Create<T>(SagaDefinition definition, SagaBuilder<T> builder, IServiceProvider provider)
     {

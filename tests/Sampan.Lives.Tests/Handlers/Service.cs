@@ -8,6 +8,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging.Abstractions;
 using Sampan.Lives.Tests.Machines;
 using Sampan.Messaging;
+using Sampan.Outbox;
 
 namespace Sampan.Lives.Tests.Handlers;
 

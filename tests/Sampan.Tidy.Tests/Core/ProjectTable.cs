@@ -176,7 +176,7 @@ internal static class ProjectTable
             MayLock = true,
             MayInject = true,
         },
-        new("EtcdClient", ProjectKind.Async, ["Base", "Io", "Protocol"], FirstEventId: 12000)
+        new("EtcdClient", ProjectKind.Async, ["Base", "Commands", "Io", "Protocol"], FirstEventId: 12000)
         {
             Namespace = Embedded,
             Packages = [Protobuf, "Grpc.Net.Client"],
@@ -200,7 +200,7 @@ internal static class ProjectTable
             MayLock = true,
             MayInject = true,
         },
-        new("Npgsql", ProjectKind.Async, ["Base", "Configuration", "EtcdClient", "Io"], FirstEventId: 21000)
+        new("Npgsql", ProjectKind.Async, ["Base", "Commands", "Configuration", "EtcdClient", "Io"], FirstEventId: 21000)
         {
             Namespace = Embedded,
             Packages = ["Npgsql", "System.IO.Hashing"],
@@ -221,7 +221,7 @@ internal static class ProjectTable
         {
             Packages = ["Npgsql"],
         },
-        new("Locks", ProjectKind.Async, ["EtcdClient"], FirstEventId: 14000)
+        new("Locks", ProjectKind.Async, ["Commands", "EtcdClient"], FirstEventId: 14000)
         {
             Namespace = Embedded,
             Packages = ["DistributedLock.Core"],
@@ -240,7 +240,7 @@ internal static class ProjectTable
         {
             IsWeb = true, MayLock = true,
         },
-        new("Quartz", ProjectKind.Async, ["Alarms", "Base", "EtcdClient"], FirstEventId: 16000)
+        new("Quartz", ProjectKind.Async, ["Alarms", "Base", "Commands", "EtcdClient"], FirstEventId: 16000)
         {
             Namespace = Embedded,
             Packages = ["Microsoft.Extensions.Diagnostics.HealthChecks", "Quartz"],
@@ -250,7 +250,7 @@ internal static class ProjectTable
         new(
             "RateLimiting",
             ProjectKind.Async,
-            ["Base", "Client", "EtcdClient", "KeyValues", "Locks", "MultiRaft.Abstractions"],
+            ["Base", "Client", "Commands", "EtcdClient", "KeyValues", "Locks", "MultiRaft.Abstractions"],
             FirstEventId: 18000)
         {
             Namespace = Embedded,
@@ -260,9 +260,24 @@ internal static class ProjectTable
             MayInject = true,
         },
         new(
-            "Sagas",
+            "Transactions",
             ProjectKind.Async,
             ["Alarms", "Base", "Commands", "EtcdClient", "KeyValues", "MultiRaft.Abstractions"],
+            FirstEventId: 28000)
+        {
+            Namespace = Embedded, IsWeb = true, MayLock = true, MayInject = true,
+        },
+        new("Transactions.EntityFrameworkCore", ProjectKind.Async, ["Commands", "EtcdClient", "Transactions"])
+        {
+            Namespace = Embedded,
+            Packages = ["Microsoft.EntityFrameworkCore.Relational"],
+            IsWeb = true,
+            MayInject = true,
+        },
+        new(
+            "Sagas",
+            ProjectKind.Async,
+            ["Alarms", "Base", "Commands", "EtcdClient", "KeyValues", "MultiRaft.Abstractions", "Transactions"],
             FirstEventId: 20000)
         {
             Namespace = Embedded,
@@ -277,18 +292,15 @@ internal static class ProjectTable
         new(
             "Messages",
             ProjectKind.Async,
-            ["Alarms", "Base", "Commands", "EtcdClient", "KeyValues", "Sagas"],
+            [
+                "Alarms", "Base", "Commands", "EtcdClient", "KeyValues", "MultiRaft.Abstractions", "Sagas",
+                "Transactions",
+            ],
             FirstEventId: 24000)
         {
             Namespace = Embedded, Packages = ["Confluent.Kafka"], IsWeb = true, MayLock = true, MayInject = true,
         },
-        new("Messages.EntityFrameworkCore", ProjectKind.Async, ["EtcdClient", "Messages", "Sagas"])
-        {
-            Namespace = Embedded,
-            Packages = ["Microsoft.EntityFrameworkCore.Relational"],
-            IsWeb = true,
-            MayInject = true,
-        },
+        new("Messages.EntityFrameworkCore", ProjectKind.Async, ["Messages", "Transactions.EntityFrameworkCore"]),
         new(
             "Services",
             ProjectKind.Async,
@@ -363,6 +375,7 @@ internal static class ProjectTable
                 "Client", "Commands", "Configuration", "Embedding", "EtcdClient", "Server", "Grpc", "Protocol",
                 "Storage", "Io", "Etcd.Machine", "Mvcc", "Engine", "MultiRaft.Abstractions", "Model", "Base",
                 "Discovery.Server", "Quartz", "Alarms", "Sagas", "KeyValues", "Placement", "Npgsql", "Npgsql.Moves",
+                "Transactions",
                 "Regions", "Regions.Machine", "Transport", "Operations",
                 "Kubernetes", "Queue.Catalog", "Queue.Machine", "Queue",
             ],

@@ -78,7 +78,7 @@ public sealed class RangeTests
             var before = await transaction.CountAsync(from, to);
             if (++runs == 1)
             {
-                await Three.NewStore().PutAsync("j", "1");
+                await Three.InterfereAsync(Put("j", "1"));
             }
 
             return (before, await transaction.CountAsync(next, end));
@@ -354,7 +354,7 @@ public sealed class RangeTests
             await read(transaction);
             if (++runs == 1)
             {
-                await Three.NewStore().WriteAsync(change[0] == 'p' ? Put(key, "2") : Delete(key));
+                await Three.InterfereAsync(change[0] == 'p' ? Put(key, "2") : Delete(key));
             }
         });
         Three.Step(10);

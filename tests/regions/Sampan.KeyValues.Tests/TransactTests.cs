@@ -45,7 +45,7 @@ public sealed class TransactTests
             var first = await transaction.GetAsync("a");
             if (++runs == 1)
             {
-                await three.NewStore().WriteAsync(Put("a", "1"), Put("z", "1"));
+                await three.InterfereAsync(Put("a", "1"), Put("z", "1"));
             }
 
             var seen = $"{first?.Value}{(await transaction.GetAsync("z"))?.Value}";
@@ -74,7 +74,7 @@ public sealed class TransactTests
         {
             if ((await three.Store.GetAsync(["a"], consistency))[0]?.Value.ToString() is "100")
             {
-                await three.NewStore().AddAsync("a", -100);
+                await three.InterfereAsync(Add("a", -100));
                 transaction.Add("a", -100);
             }
         });
@@ -92,7 +92,7 @@ public sealed class TransactTests
         var running = three.Store.TransactAsync(async transaction =>
         {
             var read = await three.Store.TransactAsync(inner => inner.GetAsync("a").AsTask());
-            await three.NewStore().WriteAsync(Put("a", "1").IfAbsent());
+            await three.InterfereAsync(Put("a", "1").IfAbsent());
             transaction.Put("z", $"{read?.Value}");
             Assert.Equal($"{read?.Value}", (await three.Store.GetAsync("z"))?.Value.ToString());
         });
@@ -168,7 +168,7 @@ public sealed class TransactTests
         var running = three.Store.TransactAsync(async transaction =>
         {
             var amount = (await transaction.GetAsync(price))?.Value.ToString() is "high" ? 90 : 10;
-            await three.NewStore().WriteAsync(Put(price, "low").IfValue("high"));
+            await three.InterfereAsync(Put(price, "low").IfValue("high"));
             transaction.Write(Add(account, -amount).IfAtLeast(amount));
         });
         three.Time.Advance(TimeSpan.FromSeconds(1));
@@ -211,7 +211,7 @@ public sealed class TransactTests
             {
                 await transaction.GetAsync(["k", "z"]);
                 transaction.Put("a", "1");
-                await (hangs ? new TaskCompletionSource().Task : three.NewStore().PutAsync("z", "changed").AsTask());
+                await (hangs ? new TaskCompletionSource().Task : three.InterfereAsync(Put("z", "changed")));
             },
             TimeSpan.FromSeconds(20));
 

@@ -34,6 +34,7 @@ public sealed class UsageTests
             {
                 await read();
                 transaction.Add("runs", 1);
+                using var outside = CurrentTransaction.Suppress();
                 _ = ++count == 1 ? await other.PutAsync($"loan/{number}", "1") : 0;
             });
             _time.Advance(TimeSpan.FromSeconds(1));

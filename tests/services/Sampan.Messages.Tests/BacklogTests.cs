@@ -1,5 +1,6 @@
 using Microsoft.Data.Sqlite;
 using Microsoft.Extensions.Logging.Abstractions;
+using Sampan.Messages.Tests.Fixture;
 using Sampan.Messaging;
 using Sampan.Outbox;
 using Sampan.Testing;
@@ -26,15 +27,15 @@ public sealed class BacklogTests
         await table.InsertAsync([.. earlier, Create("orders", "ann", "last")], schema: null);
         var (repaired, sent) = (new TaskCompletionSource(), new List<OutboxRow>());
         var backlog = new Backlog(
-            (message, _) => message.Key is "ann" || behavior is "works" ? Task.CompletedTask
+            Targets.Each(message => message.Key is "ann" || behavior is "works" ? Task.CompletedTask
                 : behavior is "hangs" || repaired.Task.IsCompleted ? repaired.Task
-                : Task.FromException(new IOException("too large")),
+                : Task.FromException(new IOException("too large"))),
             _time,
             default);
 
         await RunAsync(rounds: 4, TimeSpan.Zero);
         Assert.Contains(sent, row => row.Message?.Key is "ann");
-        Assert.InRange(sent.Count, 1, behavior is "works" ? 200 : 1);
+        Assert.InRange(sent.Count, 1, behavior is "works" ? 513 : 1);
         Assert.Equal(
             behavior is "fails" ? "the row 1 of sampan_outbox was not sent to orders: too large" : null,
             backlog.Failure);
@@ -68,7 +69,7 @@ public sealed class BacklogTests
         var table = new OutboxTable(database, transaction: null, default);
         await table.InsertAsync([Create("orders", "ann", "before")], schema: null);
         var acknowledged = new TaskCompletionSource();
-        var backlog = new Backlog((_, _) => acknowledged.Task, _time, default);
+        var backlog = new Backlog(Targets.Each(_ => acknowledged.Task), _time, default);
         await backlog.BeginAsync(table);
 
         await table.Sql.ExecuteAsync("drop table sampan_outbox");
@@ -87,7 +88,7 @@ public sealed class BacklogTests
         var table = new OutboxTable(database, transaction: null, default);
         await table.InsertAsync([Create("orders", "bob", "lost")], schema: null);
         var backlog = new Backlog(
-            (message, _) => message.Key is "bob" ? Task.FromException(new IOException()) : Task.CompletedTask,
+            Targets.Each(message => message.Key is "bob" ? Task.FromException(new IOException()) : Task.CompletedTask),
             _time,
             default);
         await new RelayPass(backlog, _time, default).RunAsync(database);
@@ -110,7 +111,7 @@ public sealed class BacklogTests
         var rows = roots.Select((_, number) => Create("orders", "ann", $"{number}")).ToList();
         rows.Zip(roots).ToList().ForEach(row => row.First.Root = row.Second);
         await table.InsertAsync(rows, schema: null);
-        var backlog = new Backlog((_, _) => Task.CompletedTask, _time, default) { Root = "/live" };
+        var backlog = new Backlog(Targets.Each(_ => Task.CompletedTask), _time, default) { Root = "/live" };
 
         List<string> sent = [];
         for (var round = 0; round < 3; round++)
@@ -144,6 +145,6 @@ public sealed class BacklogTests
         Assert.Empty(stalls.FindLasting());
     }
 
-    private static OutgoingMessage Create(string topic, string key, string id) =>
+    private static OutboxEntry Create(string topic, string key, string id) =>
         new() { Topic = topic, Key = key, Id = id, Headers = new(StringComparer.Ordinal) };
 }

@@ -1,8 +1,8 @@
 extern alias store;
-
 using System.Diagnostics;
 using System.Text;
 using Microsoft.Extensions.DependencyInjection;
+using Sampan.Orders;
 using Sampan.TestSupport;
 using Sampan.Transactional;
 using KeyTransaction = store::Sampan.KeyTransaction;
@@ -47,7 +47,7 @@ public sealed class KeyOutboxTests(SharedQueue queue) : IClassFixture<SharedQueu
         }
 
         var handled = await app.HandledAsync(2);
-        Assert.Equal([(30, "acme"), (20, "acme")], handled.Select(one => (one.Value.Number, one.Inbox.Tenant?.Name)));
+        Assert.Equal([(30, "acme"), (20, "acme")], handled.Select(one => (one.Value.Number, one.Call?.IdOwner?.Name)));
         Assert.Equal(50, await Store.AddAsync("ann", 0));
         var stored = (await queue.ReadAsync("live-paid", 1))[0];
         var parent = Encoding.UTF8.GetString(stored.Headers.GetLastBytes("traceparent"));

@@ -3,8 +3,10 @@ using System.Diagnostics.Metrics;
 using Confluent.Kafka;
 using Microsoft.Extensions.DependencyInjection;
 using Sampan.Messaging;
+using Sampan.Outbox;
 using Sampan.Testing;
 using Sampan.TestSupport;
+using Sampan.Transactional;
 using static Sampan.Messaging.FailureRules;
 
 namespace Sampan.Messages.Tests;

@@ -8,6 +8,7 @@ using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging.Abstractions;
 using Sampan.Messaging;
+using Sampan.Outbox;
 using Sampan.Tenants;
 using Sampan.Testing;
 using Sampan.TestSupport;

@@ -8,6 +8,7 @@ using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Sampan.Messages.Tests.Fixture;
 using Sampan.Messaging;
+using Sampan.Outbox;
 
 namespace Sampan.Messages.Tests;
 
@@ -58,14 +59,15 @@ internal static class OutboxApp
     {
         await using var context = bank.CreateContext();
         await context.Database.OpenConnectionAsync();
-        await new Outbox.OutboxTable(context.Database.GetDbConnection(), transaction: null, default).CreateAsync();
+        var table = new Outbox.OutboxTable(context.Database.GetDbConnection(), transaction: null, default);
+        await table.Sql.ExecuteAsync(table.Dialect.CreateOutboxSql);
         var rows = await context.Database.SqlQueryRaw<string>("select message from sampan_outbox order by id")
             .ToListAsync();
         await context.Database.ExecuteSqlRawAsync("delete from sampan_outbox");
         return
         [
-            .. rows.Select(row => JsonSerializer.Deserialize<OutgoingMessage>(row, JsonSerializerOptions.Web))
-                .OfType<OutgoingMessage>().Select(one => (one.Id, Encoding.UTF8.GetString(one.Value ?? []))),
+            .. rows.Select(row => JsonSerializer.Deserialize<OutboxEntry>(row, JsonSerializerOptions.Web))
+                .OfType<OutboxEntry>().Select(one => (one.Id, Encoding.UTF8.GetString(one.Value ?? []))),
         ];
     }
 }

@@ -16,6 +16,7 @@ public sealed class OutboxLockTests(Databases databases, SharedQueue queue) : IC
     public async Task Transactions_with_different_keys_neither_wait_nor_conflict()
     {
         var bank = (await databases.CreateAsync(Access.PostgresContext)).With("Options=-c lock_timeout=5s");
+        await bank.ExecuteAsync(SqlDialect.Postgres.CreateInboxSql);
         await OutboxApp.TakeAsync(bank);
         await using var app = OutboxApp.Create(queue, bank);
 

@@ -2,6 +2,7 @@ using System.Data.Common;
 using System.Text.Json;
 using Microsoft.Data.Sqlite;
 using Microsoft.Extensions.Logging.Abstractions;
+using Sampan.Messages.Tests.Fixture;
 using Sampan.Messaging;
 using Sampan.Outbox;
 using Sampan.Testing;
@@ -26,7 +27,8 @@ public sealed class OutboxRelayTests : IOutboxSource, IDisposable
     {
         _databases = 1000;
         await _database.OpenAsync();
-        using var relay = new OutboxRelay([this], (_, _) => Task.CompletedTask, new Stalls(_time), NullLogger.Instance);
+        using var relay = new OutboxRelay(
+            [this], Targets.Each(_ => Task.CompletedTask), new Stalls(_time), NullLogger.Instance);
         var begin = _time.GetTimestamp();
         await relay.StartAsync(default);
 
@@ -42,12 +44,13 @@ public sealed class OutboxRelayTests : IOutboxSource, IDisposable
         _databases = 1;
         await _database.OpenAsync();
         var table = new OutboxTable(_database, transaction: null, default);
-        await table.CreateAsync();
+        await table.Sql.ExecuteAsync(table.Dialect.CreateOutboxSql);
         await table.Sql.ExecuteAsync($"insert into sampan_outbox (topic, message) values ('orders', '{Stored}')");
-        var (stalls, isUp, sent) = (new Stalls(_time), false, (OutgoingMessage?)null);
+        var (stalls, isUp, sent) = (new Stalls(_time), false, (OutboxEntry?)null);
         using var relay = new OutboxRelay(
             [this],
-            (message, _) => isUp ? Task.FromResult(sent = message) : Task.FromException(new IOException("no answer")),
+            Targets.Each(message =>
+                isUp ? Task.FromResult(sent = message) : Task.FromException(new IOException("no answer"))),
             stalls,
             NullLogger.Instance);
         await relay.StartAsync(default);

@@ -60,7 +60,7 @@ public sealed class OutboxSetupTests(Databases databases, SharedQueue queue) : I
         await using var connection = limited.Connect();
         await connection.OpenAsync();
         var time = TimeProvider.System;
-        var pass = new RelayPass(new Backlog((_, _) => Task.CompletedTask, time, default), time, default);
+        var pass = new RelayPass(new Backlog(Targets.Each(_ => Task.CompletedTask), time, default), time, default);
         await pass.RunAsync(connection);
         Assert.Single(pass.Sent);
     }

@@ -14,6 +14,14 @@ public sealed class SharedQueue : IAsyncLifetime
 
     public async Task DisposeAsync() => await Server.DisposeAsync();
 
+    /// <summary>Whether a topic exists, which its first message creates.</summary>
+    public bool HasTopic(string topic)
+    {
+        using var admin = new AdminClientBuilder(new AdminClientConfig { BootstrapServers = Server.KafkaAddress })
+            .Build();
+        return admin.GetMetadata(MessageApp.Limit).Topics.Exists(one => one.Topic == topic);
+    }
+
     /// <summary>Waits for the first messages of a topic, which a plain Kafka client reads.</summary>
     public async Task<List<Message<string?, string?>>> ReadAsync(string topic, int count)
     {

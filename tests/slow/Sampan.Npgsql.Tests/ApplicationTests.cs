@@ -247,7 +247,7 @@ public sealed class ApplicationTests(Site site) : IDisposable
         public async Task HandleAsync(ReceivedMessage<int> message, CancellationToken stop)
         {
             var isNew = false;
-            await transactions.RunAsync<Ledger>(message.Inbox, BookAsync, stop);
+            await transactions.RunAsync(message.Inbox, (Ledger books) => BookAsync(books), stop);
             if (isNew)
             {
                 booked.Writer.TryWrite($"{tenant.Name} {message.Value}");

@@ -12,29 +12,31 @@ using Sampan.TestSupport.Levels;
 
 namespace Sampan.Npgsql.Tests;
 
-/// <summary>Purpose: a risk that Sampan cannot remove is reported to the user who takes it.</summary>
+/// <summary>Purpose: a risk is refused, or is reported to the user who takes it.</summary>
 [Collection(Site.Name)]
 public sealed class RiskTests(Site site)
 {
     [Fact]
-    public async Task A_context_that_can_keep_the_connection_of_another_tenant_is_reported_at_the_start()
+    public async Task A_context_that_can_keep_the_connection_of_another_tenant_stops_the_start()
     {
-        Assert.True(await IsReportedAsync(builder => builder.Services.AddDbContextPool<Books>(_ => { })));
-        Assert.True(await IsReportedAsync(builder => builder.Services.AddDbContextFactory<Books>()));
-        Assert.True(await IsReportedAsync(builder => builder.Services.AddPooledDbContextFactory<Books>(_ => { })));
-        Assert.False(await IsReportedAsync(builder => builder.Services.AddDbContext<Books>()));
-        Assert.False(await IsReportedAsync(builder => builder.AddShardedDbContext<Books>("crm", _ => null)));
+        Assert.True(await IsRefusedAsync(builder => builder.Services.AddDbContextPool<Books>(_ => { })));
+        Assert.True(await IsRefusedAsync(builder => builder.Services.AddDbContextFactory<Books>()));
+        Assert.True(await IsRefusedAsync(builder => builder.Services.AddPooledDbContextFactory<Books>(_ => { })));
+        Assert.False(await IsRefusedAsync(builder => builder.Services.AddDbContext<Books>()));
+        Assert.False(await IsRefusedAsync(builder => builder.AddShardedDbContext<Books>("crm", _ => null)));
+        Assert.False(await IsRefusedAsync(
+            builder => builder.Services.AllowPooledContext<Books>().AddDbContextPool<Books>(_ => { })));
 
-        static async Task<bool> IsReportedAsync(Action<HostApplicationBuilder> register)
+        static async Task<bool> IsRefusedAsync(Action<HostApplicationBuilder> register)
         {
-            using var lines = new LogLines();
             var builder = Host.CreateEmptyApplicationBuilder(settings: null);
             builder.Configuration.AddInMemoryCollection([new("Shards:crm:Servers:a", "Host=127.0.0.1")]);
-            builder.AddShardedNpgsql("crm").Logging.AddProvider(lines);
+            builder.AddShardedNpgsql("crm");
             register(builder);
             using var host = builder.Build();
-            await host.StartAsync();
-            return lines.All.Any(line => line.Contains("Sampan.Npgsql.Contexts.Books"));
+            var failure = await Record.ExceptionAsync(() => host.StartAsync());
+            Assert.True(failure?.Message.Contains("AllowPooledContext<Books>") != false, failure?.ToString());
+            return failure is not null;
         }
     }
 

@@ -1,3 +1,4 @@
+using Sampan.Ambient;
 using Sampan.Json;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Sessions;
@@ -15,6 +16,19 @@ internal sealed class StreamClient<TState>(CommandSet<TState> commands, CommandS
     /// Proposes a command and returns its result. The command has its place in the stream before this returns.
     /// </summary>
     public ValueTask<TResult> ProposeAsync<TResult>(
+        ICommand<TState, TResult> command, CommandId? id, ulong? term, CancellationToken cancellation) =>
+        CurrentTransaction.Value is null
+            ? SendAsync(command, id, term, cancellation)
+            : SendOutsideAsync(command, id, term, cancellation);
+
+    private async ValueTask<TResult> SendOutsideAsync<TResult>(
+        ICommand<TState, TResult> command, CommandId? id, ulong? term, CancellationToken cancellation)
+    {
+        await CurrentTransaction.RequireNoneAsync($"A command {RunningTransaction.CannotJoin}").ConfigureAwait(false);
+        return await SendAsync(command, id, term, cancellation).ConfigureAwait(false);
+    }
+
+    private ValueTask<TResult> SendAsync<TResult>(
         ICommand<TState, TResult> command, CommandId? id, ulong? term, CancellationToken cancellation)
     {
         if (cancellation.IsCancellationRequested)

@@ -14,7 +14,7 @@ internal sealed class StoreScan(
 {
     /// <summary>The transaction that must protect the keys that the caller takes now.</summary>
     private KeyTransaction? Transaction =>
-        consistency != ReadConsistency.Local && store.Running.Value is { IsRunning: true } running ? running : null;
+        consistency != ReadConsistency.Local && store.Running is { IsRunning: true } running ? running : null;
 
     /// <summary>Returns the keys. A caller that states how many it wants takes no more.</summary>
     public async IAsyncEnumerable<FoundKey> ReadAsync(

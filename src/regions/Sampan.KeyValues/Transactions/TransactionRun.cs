@@ -27,13 +27,7 @@ internal sealed class TransactionRun(
             while (true)
             {
                 ended.Token.ThrowIfCancellationRequested();
-                var transaction = new KeyTransaction(store, ended.Token);
-                var run = CallAsync(function, transaction);
-                await ((Task)run).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-                var (writes, reads) = transaction.End(hasWrites: run.IsCompletedSuccessfully);
-                ended.Token.ThrowIfCancellationRequested();
-                if (run.Exception?.InnerException is RaftException
-                    || await TryCommitAsync(transaction.ListRanges(), writes, reads).ConfigureAwait(false))
+                if (await TryRunAsync(function, ended.Token).ConfigureAwait(false) is { } run)
                 {
                     return await run.ConfigureAwait(false);
                 }
@@ -49,11 +43,36 @@ internal sealed class TransactionRun(
         }
     }
 
-    private async Task<TResult> CallAsync<TResult>(
-        Func<KeyTransaction, Task<TResult>> function, KeyTransaction transaction)
+    private static async Task<TResult> CallAsync<TResult>(
+        Func<KeyTransaction, Task<TResult>> function, KeyAttempt attempt)
     {
-        store.Running.Value = transaction;
-        return await function(transaction).WaitAsync(transaction.Cancellation).ConfigureAwait(false);
+        CurrentTransaction.Enter(attempt);
+        return await function(attempt.Keys).WaitAsync(attempt.Keys.Cancellation).ConfigureAwait(false);
+    }
+
+    // Returns the completed task of the function; null after a conflict.
+    private async ValueTask<Task<TResult>?> TryRunAsync<TResult>(
+        Func<KeyTransaction, Task<TResult>> function, CancellationToken ended)
+    {
+        var transaction = new KeyTransaction(store, ended);
+        var attempt = new KeyAttempt(store, transaction);
+        var hasCommitted = false;
+        try
+        {
+            var run = CallAsync(function, attempt);
+            await ((Task)run).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            attempt.Close();
+            var (writes, reads) = transaction.End(hasWrites: run.IsCompletedSuccessfully);
+            ended.ThrowIfCancellationRequested();
+            var isDecided = run.Exception?.InnerException is RaftException
+                || await TryCommitAsync(transaction.ListRanges(), writes, reads).ConfigureAwait(false);
+            hasCommitted = isDecided && run.IsCompletedSuccessfully;
+            return isDecided ? run : null;
+        }
+        finally
+        {
+            await attempt.EndAsync(hasCommitted).ConfigureAwait(false);
+        }
     }
 
     // The time limit does not interrupt the write, whose outcome would then be unknown.

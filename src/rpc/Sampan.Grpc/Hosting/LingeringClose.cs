@@ -42,9 +42,13 @@ internal static class LingeringClose
             }
             while (!read.IsCompleted);
         }
-        catch (Exception end) when (end is OperationCanceledException or IOException)
+        catch (OperationCanceledException)
         {
             // The time is over, or the connection was aborted.
+        }
+        catch (IOException)
+        {
+            // The client has reset the connection.
         }
     }
 

@@ -19,7 +19,7 @@ internal static class TestRequest
         var lease = await connection.GrantLeaseAsync(Timeout, cancellation).ConfigureAwait(false);
         var id = lease.ToString("x", CultureInfo.InvariantCulture);
         var request = new EtcdTransaction().Put($"{keys.TestRequests}{id}", user, revision: 0, lease);
-        await connection.WriteAsync(request, cancellation).ConfigureAwait(false);
+        await connection.CommitAsync(request, cancellation).ConfigureAwait(false);
         while (true)
         {
             var found = await connection.ReadAsync(EtcdRange.Prefix(keys.Tests), cancellation).ConfigureAwait(false);

@@ -338,7 +338,7 @@ internal sealed class DocumentPublisher(
     // Returns the revision of the change.
     private async Task<long> WriteAsync(EtcdTransaction transaction, CancellationToken cancellation)
     {
-        var result = await connection.WriteAsync(transaction, cancellation).ConfigureAwait(false);
+        var result = await connection.CommitAsync(transaction, cancellation).ConfigureAwait(false);
         if (!result.IsApplied)
         {
             var (now, _) = await _reader.ReadStateAsync(cancellation).ConfigureAwait(false);

@@ -62,7 +62,7 @@ internal sealed class InstanceReport(EtcdSharedSession sessions, string key, Tim
         long revision = 0;
         while (true)
         {
-            var result = await sessions.Connection.WriteAsync(
+            var result = await sessions.Connection.CommitAsync(
                 new EtcdTransaction().Put(key, record, revision, lease), cancellation).ConfigureAwait(false);
             if (result.IsApplied)
             {

@@ -182,7 +182,7 @@ internal sealed class NameClaims(EtcdConnection cluster, NameScope scope)
                 if (found?.Lease != lease)
                 {
                     var claim = new EtcdTransaction().Put(key, string.Empty, found?.ModRevision ?? 0, lease);
-                    await cluster.WriteAsync(claim, stop).ConfigureAwait(false);
+                    await cluster.CommitAsync(claim, stop).ConfigureAwait(false);
                 }
             }
 

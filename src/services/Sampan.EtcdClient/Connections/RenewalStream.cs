@@ -38,6 +38,11 @@ internal sealed class RenewalStream(long lease) : IDisposable
             // The gRPC client throws this if the connection breaks during the write.
             throw new RpcException(new Status(StatusCode.Unavailable, exception.Message, exception));
         }
+        catch (HttpRequestException exception)
+        {
+            // It throws this if a stopping member has refused the stream.
+            throw new RpcException(new Status(StatusCode.Unavailable, exception.Message, exception));
+        }
         finally
         {
             if (!isAnswered)

@@ -95,7 +95,7 @@ internal sealed class QuotaUse
             return false;
         }
 
-        await connection.WriteAsync(deletion, cancellation).ConfigureAwait(false);
+        await connection.CommitAsync(deletion, cancellation).ConfigureAwait(false);
         return true;
     }
 }

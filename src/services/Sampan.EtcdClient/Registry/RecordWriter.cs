@@ -16,7 +16,7 @@ internal sealed class RecordWriter(EtcdConnection connection, EtcdSharedSession 
         var session = await sessions.GetAsync(cancellation).ConfigureAwait(false);
         while (true)
         {
-            var result = await connection.WriteAsync(
+            var result = await connection.CommitAsync(
                 new EtcdTransaction().Put(key, record.ToJson(), _revision, session.LeaseId), cancellation)
                 .ConfigureAwait(false);
             _revision = result.IsApplied ? result.Revision : result.Found.Find(key)?.ModRevision ?? 0;

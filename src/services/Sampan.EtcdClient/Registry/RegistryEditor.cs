@@ -44,7 +44,7 @@ internal sealed class RegistryEditor(EtcdConnection connection)
         var key = _keys.DisabledOf(service) + name;
         var value = JsonSerializer.Serialize(weighting, InstanceJson.Readable.Weighting);
         var found = await connection.ReadAsync(EtcdRange.Key(key), cancellation).ConfigureAwait(false);
-        while (await connection.WriteAsync(
+        while (await connection.CommitAsync(
             new EtcdTransaction().Put(key, value, found.Find(key)?.ModRevision ?? 0), cancellation)
             .ConfigureAwait(false) is { IsApplied: false } result)
         {
@@ -58,7 +58,7 @@ internal sealed class RegistryEditor(EtcdConnection connection)
         string service, string instance, Disabling disabling, CancellationToken cancellation)
     {
         var value = JsonSerializer.Serialize(disabling, InstanceJson.Readable.Disabling);
-        var result = await connection.WriteAsync(
+        var result = await connection.CommitAsync(
             new EtcdTransaction().Put(_keys.DisabledOf(service) + instance, value, revision: 0), cancellation)
             .ConfigureAwait(false);
         return result.IsApplied;
@@ -72,7 +72,7 @@ internal sealed class RegistryEditor(EtcdConnection connection)
         var found = await connection.ReadAsync(EtcdRange.Key(key), cancellation).ConfigureAwait(false);
         while (found.Find(key) is { } disabled)
         {
-            var result = await connection.WriteAsync(
+            var result = await connection.CommitAsync(
                 new EtcdTransaction().Delete(key, disabled.ModRevision), cancellation).ConfigureAwait(false);
             if (result.IsApplied)
             {

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Medallion.Threading;
+using Sampan.Ambient;
 
 namespace Sampan.Locking;
 
@@ -91,6 +92,7 @@ internal sealed class EtcdLock(EtcdLockProvider provider, string name, string pr
     // Leader services wait for as long as another instance works, so their time is not measured.
     private async Task<LockHandle?> MeasureAsync(TimeSpan timeout, CancellationToken cancellation)
     {
+        await CurrentTransaction.RequireNoneAsync(RunningTransaction.LockProblem).ConfigureAwait(false);
         using var span = Provider.Connection.Activities.StartActivity("acquire lock", ActivityKind.Client);
         span?.SetTag("sampan.lock", name);
         var begin = Provider.Connection.Time.GetTimestamp();

@@ -30,7 +30,7 @@ internal sealed class HandOverAlarm(EtcdConnection connection, string service, L
         {
             try
             {
-                await connection.WriteAsync(change, CancellationToken.None).ConfigureAwait(false);
+                await connection.CommitAsync(change, CancellationToken.None).ConfigureAwait(false);
                 return;
             }
             catch (EtcdException exception) when (exception.IsRetryable && !handle.IsLost)

@@ -50,7 +50,7 @@ internal sealed class LockKey
     public async Task CreateAsync(CancellationToken cancellation)
     {
         // The request itself is not canceled, because a canceled request can take effect. Deletion waits for its end.
-        _creation = _connection.WriteAsync(
+        _creation = _connection.CommitAsync(
             new EtcdTransaction().Put(Name, _value, revision: 0, _session.LeaseId), CancellationToken.None);
         var created = await _creation.WaitAsync(cancellation).ConfigureAwait(false);
         Revision = created.Found.Find(Name)?.CreateRevision ?? created.Revision;
@@ -132,7 +132,7 @@ internal sealed class LockKey
             var revision = Revision;
             do
             {
-                result = await _connection.WriteAsync(
+                result = await _connection.CommitAsync(
                     new EtcdTransaction().Delete(Name, revision), CancellationToken.None).ConfigureAwait(false);
                 revision = result.Found.Find(Name)?.ModRevision ?? 0;
             }

@@ -21,14 +21,14 @@ internal sealed class Delivery(
     public int Attempt => attempt;
 
     /// <summary>What the inbox records. All handlers share it, because the inbox has one record for them.</summary>
-    public SagaCall Call => field ??= CreateCall();
+    public InboxCall Call => field ??= CreateCall();
 
     /// <summary>Calls the transactional handlers in one transaction, and then the others one after the other.</summary>
     public async Task CallAsync(IReadOnlyList<IHandlerCall> handlers, CancellationToken stop)
     {
         // A handler can block its thread. The caller must still be able to stop waiting for it.
         await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
-        Call.Groups = [.. handlers.Select(one => one.Group).OfType<DerivedGroup>()];
+        Call.Groups = [.. handlers.Select(one => one.Group).OfType<HandlerGroupName>()];
         var transactional = handlers.Where(one => one.Transaction is not null).ToList();
         if (HandlerTransaction.Of(transactional) is { } transaction)
         {
@@ -37,9 +37,9 @@ internal sealed class Delivery(
                 ? CallInTransactionAsync(transactional, transaction, claim: null, stop)
                 : Call.Uses.RunAsync(
                     new InboxPlace(receiver), claim => CallInTransactionAsync(transactional, transaction, claim, stop));
-            if (await calling.ConfigureAwait(false) is { IsDone: false } refusal)
+            if (await calling.ConfigureAwait(false) is { Refusal: { } refusal })
             {
-                throw new RejectedMessageException(refusal.Reason);
+                throw new RejectedMessageException(refusal);
             }
         }
 
@@ -53,19 +53,13 @@ internal sealed class Delivery(
     private static string Shorten(string type) =>
         MessageHeaders.IsId(type) ? type : Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(type)));
 
-    private SagaCall CreateCall()
-    {
-        var tenant = MessageHeaders.TenantOf(received.Message);
-        return new SagaCall(MessageHeaders.IdOf(received), receiver, isFinal: true)
-        {
-            Tenant = tenant,
-            IdOwner = tenant is { IsUser: false } ? tenant : null,
-            IsMessage = true,
-            MessageType = MessageTypes.Read(received.Message) is [var type, ..] ? Shorten(type) : null,
-        };
-    }
+    private InboxCall CreateCall() => InboxCall.OfMessage(
+        MessageHeaders.IdOf(received),
+        receiver,
+        MessageHeaders.TenantOf(received.Message),
+        MessageTypes.Read(received.Message) is [var type, ..] ? Shorten(type) : null);
 
-    private Task<SagaAnswer> CallInTransactionAsync(
+    private Task<WorkResult> CallInTransactionAsync(
         List<IHandlerCall> handlers, HandlerTransaction transaction, Action<InboxPlace>? claim, CancellationToken stop)
     {
         var work = new UnitOfWork(Call, transaction.Isolation, CallAllAsync)
@@ -75,14 +69,14 @@ internal sealed class Delivery(
         };
         return transaction.Loop.RunAsync(work, stop);
 
-        async Task<SagaAnswer> CallAllAsync(AttemptScope scope, CancellationToken end)
+        async Task<WorkResult> CallAllAsync(AttemptScope scope, CancellationToken end)
         {
             foreach (var handler in handlers)
             {
                 await handler.CallAsync(scope, this, end).ConfigureAwait(false);
             }
 
-            return SagaAnswer.Done;
+            return WorkResult.Done;
         }
     }
 

@@ -1,6 +1,7 @@
 using System.Runtime.ExceptionServices;
 using Microsoft.Extensions.Hosting;
 using Sampan.Inbox;
+using Sampan.Transactional;
 
 namespace Sampan.Messaging;
 

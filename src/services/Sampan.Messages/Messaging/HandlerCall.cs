@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Microsoft.Extensions.DependencyInjection;
 using Sampan.Inbox;
 using Sampan.Transactional;
 
@@ -22,9 +23,7 @@ internal sealed class HandlerCall<T, THandler>(
         TransactionalClasses.Bind(services, typeof(THandler)) is var (loop, isolation) ? new(loop, isolation) : null;
 
     /// <inheritdoc/>
-    public DerivedGroup? Group { get; } = settings is { IsGroupDerived: true, Group: { } group }
-        ? new(settings.Topic, group, MessageTypes.NameOf(typeof(THandler)), NameScopes.Of(services).TopicPrefix)
-        : null;
+    public HandlerGroupName? Group { get; } = NameOf(settings, services);
 
     /// <inheritdoc/>
     public async Task CallAsync(AttemptScope scope, Delivery delivery, CancellationToken stop)
@@ -38,5 +37,25 @@ internal sealed class HandlerCall<T, THandler>(
         }
 
         await handler.HandleAsync(message, stop).ConfigureAwait(false);
+    }
+
+    private static HandlerGroupName? NameOf(HandlerSettings settings, IServiceProvider services)
+    {
+        if (settings.Group is not { } group)
+        {
+            return null;
+        }
+
+        var scope = NameScopes.Of(services);
+        var stated = services.GetServices<MessageHandlerBuilder>()
+            .Where(builder => builder.Handler == typeof(THandler))
+            .Select(builder => builder.Settings)
+            .Where(one => string.Equals(scope.TopicOf(one.Topic), settings.Topic, StringComparison.Ordinal))
+            .Select(one => one.Group).OfType<string>();
+        return new(settings.Topic, group, MessageTypes.NameOf(typeof(THandler)), scope.TopicPrefix)
+        {
+            IsStated = !settings.IsGroupDerived,
+            StatedGroups = [.. stated.Select(name => scope.TopicPrefix + name)],
+        };
     }
 }

@@ -42,7 +42,10 @@ internal sealed class HandlerGroup(IServiceProvider services, JsonSerializerOpti
     public async Task CallAsync(ConsumeResult<byte[]?, byte[]?> received, int attempt, CancellationToken stop)
     {
         var handlers = FindMatching(MessageTypes.Read(received.Message));
-        await new Delivery(services, received, settings.Name, attempt).CallAsync(handlers, stop).ConfigureAwait(false);
+        var delivery = new Delivery(services, received, settings.Name, attempt);
+        delivery.Call.HandledAs = _entries.First(one => one.Handler == handlers[0]).Name;
+        delivery.Call.HasHandlerOf = type => Named(type).Any();
+        await delivery.CallAsync(handlers, stop).ConfigureAwait(false);
     }
 
     private void RequireSameMessages(IHandlerCall first, IHandlerCall second, string name)

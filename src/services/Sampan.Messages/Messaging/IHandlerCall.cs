@@ -16,7 +16,7 @@ internal interface IHandlerCall
     HandlerTransaction? Transaction { get; }
 
     /// <summary>Its consumer group, if that has the name of the service; null if the group is stated.</summary>
-    DerivedGroup? Group => null;
+    HandlerGroupName? Group => null;
 
     /// <summary>Calls the handler once in a scope.</summary>
     Task CallAsync(AttemptScope scope, Delivery delivery, CancellationToken stop);

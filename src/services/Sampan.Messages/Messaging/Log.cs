@@ -25,9 +25,6 @@ internal static partial class Log
     [LoggerMessage(EventId = 24005, Message = "Kafka client: {Text}")]
     public static partial void Client(ILogger logger, LogLevel level, string text);
 
-    [LoggerMessage(24006, LogLevel.Warning, "cannot raise or end the alarm of a handler or the outbox: {Reason}")]
-    public static partial void NoAlarm(ILogger logger, string reason);
-
     [LoggerMessage(24007, LogLevel.Warning, "the Root {Root} does not separate topics; set {Setting} for that")]
     public static partial void SharedTopics(ILogger logger, string root, string setting);
 
@@ -36,9 +33,6 @@ internal static partial class Log
 
     [LoggerMessage(24010, LogLevel.Information, "cannot use the locks for the partitions of {Topic}: {Reason}")]
     public static partial void NoHandover(ILogger logger, string topic, string reason);
-
-    [LoggerMessage(24009, LogLevel.Warning, "the outbox of {Database} keeps its messages: {Reason}")]
-    public static partial void NotRelayed(ILogger logger, string database, string reason);
 
     [LoggerMessage(24011, LogLevel.Debug, "attempt {Attempt} at message {Id} of {Topic} begins")]
     public static partial void Calling(ILogger logger, int attempt, string id, string topic);
@@ -62,4 +56,7 @@ internal static partial class Log
 
     [LoggerMessage(24028, LogLevel.Warning, "cannot use the records of held keys of {Topic} at {Prefix}: {Reason}")]
     public static partial void NoHoldRecord(ILogger logger, string topic, string prefix, string reason);
+
+    [LoggerMessage(24050, LogLevel.Warning, "the due messages in {Prefix} wait: {Reason}")]
+    public static partial void DelayedWait(ILogger logger, string prefix, string reason);
 }

@@ -2,6 +2,7 @@ using System.Diagnostics;
 using Confluent.Kafka;
 using Microsoft.Extensions.Logging;
 using Sampan.Tenants;
+using Sampan.Transactional;
 using static Sampan.Messaging.FailureRules;
 
 namespace Sampan.Messaging;

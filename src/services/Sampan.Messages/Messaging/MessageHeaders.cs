@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text;
 using Confluent.Kafka;
+using Sampan.Outbox;
 
 namespace Sampan.Messaging;
 
@@ -8,7 +9,7 @@ namespace Sampan.Messaging;
 internal static class MessageHeaders
 {
     public const string Id = "sampan-id";
-    public const string Type = "sampan-type";
+    public const string Type = OutboxEntry.TypeHeader;
     public const string Attempt = "sampan-attempt";
     public const string Error = "sampan-error";
     public const string TraceParent = "traceparent";
@@ -17,7 +18,6 @@ internal static class MessageHeaders
     // The cluster reads and removes some headers of a delayed message. The sender's headers with these names get this
     // prefix while the message is retried.
     private const string Escape = "sampan-original-";
-    private const int IdLengthMax = 200;
     private const int AttemptMax = 1_000_000;
 
     // The rest of the cluster's limit of 1 MiB is left for the error and the other headers of a copy.
@@ -25,7 +25,7 @@ internal static class MessageHeaders
     private const int HeaderOverheadBytesMax = 32;
 
     /// <summary>Whether a text can be the ID of a message.</summary>
-    public static bool IsId(string text) => text.Length is > 0 and <= IdLengthMax && !text.Any(char.IsControl);
+    public static bool IsId(string text) => OutboxEntry.IsId(text);
 
     /// <summary>Whether the cluster reads and removes this header of a delayed message.</summary>
     public static bool IsOfDelay(string name) => name is "topic" or "delay" or "at" or "partition";
@@ -39,7 +39,7 @@ internal static class MessageHeaders
 
     /// <summary>Returns the tenant of the sender; null if it had none.</summary>
     public static Tenants.Tenant? TenantOf(Message<byte[]?, byte[]?> message) =>
-        Tenants.Tenant.Parse(Find(message, SagaCall.TenantHeaderName));
+        Tenants.Tenant.Parse(Find(message, OutboxEntry.TenantHeader));
 
     /// <summary>Adds a header, unless the value is null.</summary>
     public static void Add(Headers headers, string name, string? value)
@@ -83,7 +83,7 @@ internal static class MessageHeaders
     {
         var headers = new Dictionary<string, string>(StringComparer.Ordinal);
         foreach (var (name, value) in Original(message)
-            .Where(header => header.Name is not (SagaCall.TenantHeaderName or Type)))
+            .Where(header => header.Name is not (OutboxEntry.TenantHeader or Type)))
         {
             headers[name] = Encoding.UTF8.GetString(value ?? []);
         }

@@ -17,7 +17,7 @@ internal sealed class MessageReader<T>(JsonSerializerOptions json, HandlerSettin
             Key = stored.Key is { } key ? Encoding.UTF8.GetString(key) : null,
             Attempt = delivery.Attempt,
             Headers = MessageHeaders.OfSender(stored),
-            Inbox = delivery.Call,
+            Call = delivery.Call,
         };
     }
 

@@ -3,6 +3,7 @@ using System.Diagnostics;
 using System.Text;
 using Sampan.Inbox;
 using Sampan.Json;
+using Sampan.Outbox;
 using Sampan.SqlTransactions;
 using Sampan.Tenants;
 using Sampan.Transactional;
@@ -10,7 +11,7 @@ using Sampan.Transactional;
 namespace Sampan.Messaging;
 
 /// <summary>Turns values into messages with the tenant and the trace of the calling code. Any thread.</summary>
-internal sealed class MessageWriter(MessageFormat format, CurrentTenant tenants, int batchBytes)
+internal sealed class MessageWriter(MessageFormat format, CurrentTenant tenants, int batchBytes, TimeProvider time)
 {
     // The rest of the cluster's limit of 1 MiB is left for the headers of retries and dead letters.
     private const int BytesMax = 1_000_000;
@@ -24,15 +25,8 @@ internal sealed class MessageWriter(MessageFormat format, CurrentTenant tenants,
     // The class that transactions have sent with each name.
     private readonly ConcurrentDictionary<(string Topic, string Name), Type> _classes = [];
 
-    /// <summary>What a test keeps instead of sending it; null outside of tests.</summary>
-    public RecordedMessages? Recorded { get; init; }
-
-    /// <summary>
-    /// Adds a message to a transaction. Returns false if the calling task has outlived the transaction, and the
-    /// transaction has committed.
-    /// </summary>
-    public Task<bool> TryJoinAsync<T>(
-        RunningTransaction transaction, string topic, T value, string? key, MessageOptions options)
+    /// <summary>Like <see cref="Write"/>, for a message that joins the current transaction.</summary>
+    public OutboxEntry WriteForTransaction<T>(string topic, T value, string? key, MessageOptions options)
     {
         var message = Write(topic, value, key, options);
         if (message.TenantChoice == TenantChoice.Entered)
@@ -42,13 +36,11 @@ internal sealed class MessageWriter(MessageFormat format, CurrentTenant tenants,
         }
 
         RequireOwnName(message.Topic, DerivedValues.ClassOf(value));
-        return transaction is KeyAttempt attempt
-            ? TryJoinAsync(attempt, message)
-            : ((PendingOutbox)transaction).TryAddAsync(message);
+        return message;
     }
 
     /// <summary>Returns the message, or throws an <see cref="ArgumentException"/> for a wrong argument.</summary>
-    public OutgoingMessage Write<T>(string topic, T value, string? key, MessageOptions options)
+    public OutboxEntry Write<T>(string topic, T value, string? key, MessageOptions options)
     {
         topic = TopicNames.Check(format.Scope.TopicOf(TopicNames.Check(topic, nameof(topic))), nameof(topic));
         ArgumentNullException.ThrowIfNull(options);
@@ -76,7 +68,7 @@ internal sealed class MessageWriter(MessageFormat format, CurrentTenant tenants,
         Add(MessageHeaders.Type, MessageTypes.HeaderOf(DerivedValues.ClassOf(value), format.Json));
         Add(MessageHeaders.TraceParent, Activity.Current?.Id);
         Add(MessageHeaders.Baggage, Baggage.ReadCurrent());
-        var message = new OutgoingMessage
+        var message = new OutboxEntry
         {
             Topic = topic,
             Id = options.Id ?? CreateId(headers.GetValueOrDefault(MessageHeaders.Type)),
@@ -84,7 +76,9 @@ internal sealed class MessageWriter(MessageFormat format, CurrentTenant tenants,
             Key = key,
             Value = bytes,
             Headers = headers,
-            Delay = options.Delay,
+            Delay = options.Name is null ? options.Delay : null,
+            Name = options.Name,
+            Due = options is { Name: not null, Delay: { } delay } ? time.GetUtcNow() + delay : default,
             IsRaw = options.IsRaw,
             TenantChoice = ChoiceOf(options),
         };
@@ -102,17 +96,6 @@ internal sealed class MessageWriter(MessageFormat format, CurrentTenant tenants,
     private static string CreateId(string? types) => types?.Split(' ') is [var type, ..] && MessageHeaders.IsId(type)
         ? GeneratedIds.Create(type)
         : Guid.NewGuid().ToString();
-
-    private Task<bool> TryJoinAsync(KeyAttempt attempt, OutgoingMessage message)
-    {
-        if (message.OwnId is not null && !attempt.TryClaimId((message.Topic, message.Id, message.Type), message.Value))
-        {
-            throw OutgoingMessage.RefuseSharedId(message.Topic);
-        }
-
-        var write = message.ToKeyWrite();
-        return Recorded is { } test ? attempt.TryAddAsync(() => test.Add([message])) : attempt.TryAddAsync(write);
-    }
 
     private TenantChoice ChoiceOf(MessageOptions options)
     {

@@ -1,5 +1,6 @@
 using System.Runtime.ExceptionServices;
 using Confluent.Kafka;
+using Sampan.Transactional;
 
 namespace Sampan.Messaging;
 

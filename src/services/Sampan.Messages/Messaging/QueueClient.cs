@@ -6,6 +6,9 @@ using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Sampan.Connections;
+using Sampan.Outbox;
+using Sampan.Sending;
+using Sampan.Transactional;
 
 namespace Sampan.Messaging;
 
@@ -23,7 +26,7 @@ internal sealed class QueueClient : IDisposable
 
     public QueueClient(IServiceProvider provider)
     {
-        var cluster = SampanMessageExtensions.ClusterOf(provider).Connection;
+        var cluster = TransactionServices.ClusterOf(provider).Connection;
         var addresses = provider.GetService<IConfiguration>()?.GetSection(KafkaSettings.Addresses).AsEnumerable() ?? [];
         (_cluster, _addresses) = (cluster, [.. addresses.Select(setting => setting.Value).OfType<string>()]);
         var format = provider.GetRequiredService<MessageFormat>();
@@ -43,6 +46,8 @@ internal sealed class QueueClient : IDisposable
         _producer = new(() => DescribeProducer(isSingle: false), CreateRenewal());
         _singleProducer = new(() => DescribeProducer(isSingle: true), CreateRenewal());
 
+        Series = new(() => DescribeProducer(isSingle: false, SeriesProducer.Configure), CreateRenewal, Time);
+
         // A wrong setting fails the start of the application, and not its first message.
         _ = _producer.Use(producer => producer.Name);
         if (KafkaLibrary.IsOutdated())
@@ -53,6 +58,9 @@ internal sealed class QueueClient : IDisposable
 
     /// <summary>The largest batch that the sender is configured for.</summary>
     public int MessageBytesMax { get; private set; }
+
+    /// <summary>Sends several messages of one key at once.</summary>
+    public SeriesProducer Series { get; }
 
     public CurrentTenant Tenants { get; }
 
@@ -119,7 +127,9 @@ internal sealed class QueueClient : IDisposable
             if (error?.Code is ErrorCode.UnknownTopicOrPart)
             {
                 // The cluster creates a deleted topic only for a handler, which it recognizes by the client ID.
-                using var marked = DescribeProducer(isSingle: false, Handovers.Mark).Build();
+                using var marked = DescribeProducer(
+                    isSingle: false, config => config.ClientId = $"{config.ClientId ?? "sampan"}{Handovers.Mark}")
+                    .Build();
                 error = Ask(marked);
             }
 
@@ -163,6 +173,7 @@ internal sealed class QueueClient : IDisposable
     {
         _producer.Dispose();
         _singleProducer.Dispose();
+        Series.Dispose();
     }
 
     // The client's own errors name neither the topic nor the reason that the cluster gave.
@@ -200,7 +211,7 @@ internal sealed class QueueClient : IDisposable
         }
     }
 
-    private ProducerBuilder<byte[]?, byte[]?> DescribeProducer(bool isSingle, string? mark = null)
+    private ProducerBuilder<byte[]?, byte[]?> DescribeProducer(bool isSingle, Action<ProducerConfig>? finish = null)
     {
         var config = new ProducerConfig(CopySettings())
         {
@@ -214,11 +225,7 @@ internal sealed class QueueClient : IDisposable
         MessageBytesMax = Math.Min(config.MessageMaxBytes ?? 0, MessageFormat.BatchBytesMax);
         config.MessageMaxBytes = isSingle ? MessageFormat.BatchBytesMax : config.MessageMaxBytes;
         config.BatchNumMessages = isSingle ? 1 : config.BatchNumMessages;
-        if (mark is not null)
-        {
-            config.ClientId = $"{config.ClientId ?? "sampan"}{mark}";
-        }
-
+        finish?.Invoke(config);
         return new ProducerBuilder<byte[]?, byte[]?>(config).SetLogHandler((_, line) => Write(line));
     }
 

@@ -2,6 +2,7 @@ using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using Sampan.Plan;
 using Sampan.Steps;
+using Sampan.Transactional;
 
 namespace Sampan.Messaging;
 

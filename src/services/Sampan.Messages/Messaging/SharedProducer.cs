@@ -33,6 +33,20 @@ internal sealed class SharedProducer(Func<ProducerBuilder<byte[]?, byte[]?>> des
         }
     }
 
+    /// <summary>Runs work with one producer, which is not disposed meanwhile.</summary>
+    public async Task<T> UseAsync<T>(Func<Producer, Task<T>> work)
+    {
+        var producer = Take();
+        try
+        {
+            return await work(producer).ConfigureAwait(false);
+        }
+        finally
+        {
+            Release(producer);
+        }
+    }
+
     /// <summary>Calls a function with the producer.</summary>
     public T Use<T>(Func<Producer, T> call)
     {

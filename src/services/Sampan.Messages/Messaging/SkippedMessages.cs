@@ -1,4 +1,5 @@
 using Confluent.Kafka;
+using Sampan.Transactional;
 
 namespace Sampan.Messaging;
 

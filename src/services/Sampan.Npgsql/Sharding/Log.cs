@@ -19,14 +19,6 @@ internal static partial class Log
     public static partial void ChangeNotConfirmed(ILogger logger, string tenant, string map, string reason);
 
     [LoggerMessage(
-        21004,
-        LogLevel.Warning,
-        "all requests share the pool or the options of {Context}, so with a connection of {Map} it can write to the "
-        + "database of another tenant. Register it with AddShardedDbContext. If it uses no shard, set the log level of "
-        + "{Category} to None")]
-    public static partial void ContextShared(ILogger logger, string context, string map, string category);
-
-    [LoggerMessage(
         21005,
         LogLevel.Warning,
         "server {Server} refuses more connections, while this instance uses {Connections} for {Shards} shards. Lower "

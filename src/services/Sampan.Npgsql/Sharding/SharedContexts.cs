@@ -1,5 +1,4 @@
 using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Logging;
 using Sampan.Tenants;
 
 namespace Sampan.Sharding;
@@ -11,25 +10,28 @@ internal static class SharedContexts
     private const string Options = "Microsoft.EntityFrameworkCore.DbContextOptions`1";
 
     /// <summary>
-    /// Warns of each context whose options all requests share, as with a pool or a factory. It cannot refuse the
-    /// context, which may be for a database outside the map.
+    /// Throws for a context whose options all requests share, as with a pool or a factory, unless the application has
+    /// stated that it keeps no connection of a tenant.
     /// </summary>
-    public static void Report(IServiceCollection services, IServiceProvider provider, string map)
+    public static void RequireNone(IServiceCollection services, IServiceProvider provider, string map)
     {
-        if (provider.GetService<ILoggerFactory>() is not { } logs)
-        {
-            return;
-        }
-
         var shared =
             from service in services
             where service is { Lifetime: ServiceLifetime.Singleton, ServiceType.IsConstructedGenericType: true }
                 && service.ServiceType.GetGenericTypeDefinition().FullName is Options
             select service.ServiceType.GenericTypeArguments[0];
-        foreach (var context in shared.Except(provider.GetServices<ShardedContext>().Select(one => one.Type)))
+        var safe = provider.GetServices<ShardedContext>().Select(one => one.Type)
+            .Concat(provider.GetServices<Allowed>().Select(one => one.Context));
+        if (shared.Except(safe).FirstOrDefault() is { Name: var name })
         {
-            var category = $"Sampan.Npgsql.Contexts.{context.Name}";
-            Log.ContextShared(logs.CreateLogger(category), context.Name, map, category);
+            throw new InvalidOperationException(
+                $"All requests share the options of {name}, as with AddDbContextPool or AddDbContextFactory, so it "
+                + $"could keep one tenant's connection to the shard map \"{map}\" for the next tenant. Register it "
+                + "with AddShardedDbContext. If its database is outside of the map, call "
+                + $"AllowPooledContext<{name}>().");
         }
     }
+
+    /// <summary>A context that the application has allowed.</summary>
+    public sealed record Allowed(Type Context);
 }

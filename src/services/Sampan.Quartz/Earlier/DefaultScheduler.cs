@@ -274,7 +274,7 @@ internal sealed class DefaultScheduler(EtcdConnection cluster, string service, Q
             change.Put(_earlier.OfChoice, value, earlier.Revision);
         }
 
-        return (await cluster.WriteAsync(change, cancellation).ConfigureAwait(false)).IsApplied;
+        return (await cluster.CommitAsync(change, cancellation).ConfigureAwait(false)).IsApplied;
     }
 
     private bool IsService(string? name) => string.Equals(name, service, StringComparison.Ordinal);

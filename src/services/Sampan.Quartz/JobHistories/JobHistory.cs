@@ -85,7 +85,7 @@ internal sealed class JobHistory(EtcdConnection connection, JobDatabase jobs, Ti
         {
             var stored = keys.Find(path);
             var page = HistoryPage.Read(stored).Add(added.Runs);
-            result = await connection.WriteAsync(
+            result = await connection.CommitAsync(
                 new EtcdTransaction().Put(path, page.ToJson(), stored?.ModRevision ?? 0), cancellation)
                 .ConfigureAwait(false);
             keys = result.Found;

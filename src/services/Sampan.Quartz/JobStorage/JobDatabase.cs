@@ -1,6 +1,7 @@
 using System.Diagnostics.Metrics;
 using System.Runtime.ExceptionServices;
 using Quartz;
+using Sampan.Ambient;
 
 namespace Sampan.JobStorage;
 
@@ -108,9 +109,15 @@ internal sealed class JobDatabase(EtcdConnection connection, JobPaths paths, Qua
                 request = transaction.ToRequest();
             }
 
+            if (transaction.HasChanges)
+            {
+                await CurrentTransaction.RequireNoneAsync($"A change of jobs {RunningTransaction.CannotJoin}")
+                    .ConfigureAwait(false);
+            }
+
             if (transaction.HasChanges || isVerified)
             {
-                var written = await connection.WriteAsync(request, cancellation).ConfigureAwait(false);
+                var written = await connection.CommitAsync(request, cancellation).ConfigureAwait(false);
                 lock (_gate)
                 {
                     transaction.Apply(written);

@@ -78,7 +78,7 @@ internal sealed class JobAlarms(EtcdConnection cluster, SchedulerStart start, IL
             // Once the firing is gone, the job may have run again and ended its alarm.
             var raise = new EtcdTransaction().Put(key, text, revision)
                 .Require(firing.Path, firing.ModRevision).Require(paths.OfNode(firing.NodeLease), revision: 0);
-            return (await cluster.WriteAsync(raise, cancellation).ConfigureAwait(false)).IsApplied;
+            return (await cluster.CommitAsync(raise, cancellation).ConfigureAwait(false)).IsApplied;
         }
         catch (EtcdException exception) when (!exception.IsRetryable)
         {

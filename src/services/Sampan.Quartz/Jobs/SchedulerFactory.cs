@@ -61,6 +61,8 @@ internal sealed class SchedulerFactory(ISchedulerFactory quartz, string name, Sc
 
     private async Task<IScheduler> CreateAsync()
     {
+        // The loops of the scheduler must not belong to the transaction that first needs it.
+        CurrentTransaction.Enter(transaction: null);
         start.Begin();
         var creation = quartz.GetScheduler(CancellationToken.None).AsTask();
         await ((Task)creation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);

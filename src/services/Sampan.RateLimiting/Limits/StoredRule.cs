@@ -67,7 +67,7 @@ internal sealed class StoredRule(QuotaCluster cluster, string application)
                 if (rule is not null && rule != written)
                 {
                     var record = new RuleRecord(rule.ToString(), rule.ToSettings());
-                    await cluster.Connection.WriteAsync(new EtcdTransaction().Put(_key, record.ToJson()), stop)
+                    await cluster.Connection.CommitAsync(new EtcdTransaction().Put(_key, record.ToJson()), stop)
                         .ConfigureAwait(false);
                     written = rule;
                 }

@@ -12,6 +12,9 @@ internal static class EarlierHeaders
     /// <summary>The value of <see cref="Conflict"/>.</summary>
     public const string Repeat = "repeat";
 
+    /// <summary>How often a call is sent while its responses ask for that.</summary>
+    public const int AttemptsMax = 30;
+
     /// <summary>Marks a response that began before the inbox had answered.</summary>
     public const string Early = "sampan-early";
 

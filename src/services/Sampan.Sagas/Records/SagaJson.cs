@@ -10,7 +10,7 @@ namespace Sampan.Records;
 [JsonSerializable(typeof(EndedSaga))]
 [JsonSerializable(typeof(SagaRequest))]
 [JsonSerializable(typeof(SagaSignal))]
-[JsonSerializable(typeof(Transactional.SagaOrder))]
+[JsonSerializable(typeof(Orders.SagaOrder))]
 [JsonSerializable(typeof(JsonElement))]
 internal sealed partial class SagaJson : JsonSerializerContext
 {

@@ -20,7 +20,7 @@ internal sealed class ConnectedCluster(EtcdConnection connection) : ISagaCluster
     {
         try
         {
-            return await connection.WriteAsync(transaction, stop).ConfigureAwait(false);
+            return await connection.CommitAsync(transaction, stop).ConfigureAwait(false);
         }
         catch (EtcdException exception) when (exception.Message is "etcdserver: user name is empty")
         {

@@ -92,7 +92,7 @@ internal sealed class StepCalls(
             Outcome = step.Finally ? new(record.Id ?? saga.Id, end, record.Reason) { Results = results } : null,
             Json = Json,
             Tenant = tenant,
-            IsStepInCode = true,
+            Origin = Inbox.InboxCall.Origins.Local,
         };
         using var entered = Tenants?.Restore(tenant);
         using var span = Baggage.StartSpan(

@@ -3,7 +3,7 @@ using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using Grpc.Core;
 using Microsoft.Extensions.DependencyInjection;
-using Sampan.Inbox;
+using Sampan.Calls;
 using Sampan.Plan;
 using Sampan.Transactional;
 
@@ -31,7 +31,7 @@ internal sealed class CodeStep<
             : OutcomeOf(running.Exception?.GetBaseException());
 
         // A step that runs transactions itself can catch their exceptions.
-        if (call.Uses.Summary.Correct(outcome) is not { } corrected)
+        if (call.Inbox.Uses.Summary.Correct(outcome) is not { } corrected)
         {
             return outcome;
         }

@@ -2,6 +2,7 @@ using System.Net;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Sampan.Calls;
 using Sampan.Earlier;
 using Sampan.Inbox;
 using Sampan.Plan;
@@ -39,7 +40,7 @@ internal sealed class HttpStep(
         using var client = prepared.Client;
         stop.ThrowIfCancellationRequested();
         var outcome = await PostAsync(client, url, prepared.Body, call, stop).ConfigureAwait(false);
-        for (var attempt = 1; outcome.HasConflict && attempt < AttemptPlan.AttemptsMax; attempt++)
+        for (var attempt = 1; outcome.HasConflict && attempt < EarlierHeaders.AttemptsMax; attempt++)
         {
             outcome = await PostAsync(client, url, prepared.Body, call, stop).ConfigureAwait(false);
             if (outcome.Result == CallResult.Unreached)
@@ -158,7 +159,7 @@ internal sealed class HttpStep(
         return status switch
         {
             422 when response.Headers.Contains(RefusalHeader.DisputedName) =>
-                new CallOutcome(CallResult.Disputed, InboxSummary.Dispute),
+                new CallOutcome(CallResult.Disputed, AnswerRules.Dispute),
             422 when requests.Undo is not null && response.Headers.Contains(EarlierHeaders.Undo) =>
                 new CallOutcome(CallResult.RefusedInPart, reason.Length > 0 ? reason : $"{url} refused"),
             422 => new CallOutcome(CallResult.Refused, reason.Length > 0 ? reason : $"{url} refused")

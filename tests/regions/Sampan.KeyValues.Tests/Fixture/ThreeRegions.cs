@@ -38,6 +38,13 @@ internal sealed class ThreeRegions
     public KeyValueStore NewStore(ManualTime time, TimeSpan roundTrip) =>
         new(new DistantRegions(Regions, roundTrip, time), _timeout, time);
 
+    /// <summary>Writes as another client, which is outside of the caller's transaction.</summary>
+    public async Task InterfereAsync(params KeyWrite[] writes)
+    {
+        using var outside = CurrentTransaction.Suppress();
+        await NewStore().WriteAsync(writes);
+    }
+
     /// <summary>Delays the next step of a kind until the result is completed.</summary>
     public TaskCompletionSource Delay(TransactionStepKind kind)
     {

@@ -5,10 +5,13 @@ public enum Access
 {
     PostgresConnection = 0,
     PostgresContext = 1,
-    MariaDbConnection = 2,
-    MariaDbContext = 3,
-    MySqlConnection = 4,
-    MySqlContext = 5,
-    SqliteConnection = 6,
-    SqliteContext = 7,
+
+    /// <summary>A context behind PgBouncer in transaction mode.</summary>
+    BouncerContext = 2,
+    MariaDbConnection = 3,
+    MariaDbContext = 4,
+    MySqlConnection = 5,
+    MySqlContext = 6,
+    SqliteConnection = 7,
+    SqliteContext = 8,
 }

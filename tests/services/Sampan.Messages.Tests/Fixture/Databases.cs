@@ -4,17 +4,21 @@ using Sampan.TestSupport.Processes;
 
 namespace Sampan.Messages.Tests.Fixture;
 
-/// <summary>PostgreSQL, MariaDB, MySQL and a folder for SQLite. Each test has a database of its own.</summary>
+/// <summary>
+/// PostgreSQL, PgBouncer, MariaDB, MySQL and a folder for SQLite. Each test has a database of its own.
+/// </summary>
 public sealed class Databases : IDisposable
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("inbox-").FullName;
     private readonly Lazy<PostgresServer> _postgres = new(() => new PostgresServer(port: null, isDurable: false));
     private readonly MySqlServer _mariaDb = new(isMariaDb: true);
     private readonly MySqlServer _mySql = new(isMariaDb: false);
+    private PgBouncer? _bouncer;
     private int _count;
 
     public void Dispose()
     {
+        _bouncer?.Dispose();
         Directory.Delete(_folder, recursive: true);
         _mariaDb.Dispose();
         _mySql.Dispose();
@@ -32,6 +36,7 @@ public sealed class Databases : IDisposable
             >= Access.SqliteConnection => $"Data Source={_folder}/{NextName()};Pooling=False",
             >= Access.MySqlConnection => await _mySql.CreateDatabaseAsync(NextName()),
             >= Access.MariaDbConnection => await _mariaDb.CreateDatabaseAsync(NextName()),
+            Access.BouncerContext => await (_bouncer ??= new(_folder)).RouteAsync(await CreatePostgresAsync()),
             _ => await CreatePostgresAsync(),
         };
         var bank = new Bank(access, connectionString);

@@ -29,6 +29,7 @@ public sealed class OnDatabasesAttribute(params object[] values) : DataAttribute
     {
         >= Access.SqliteConnection => null,
         >= Access.MariaDbConnection => MySqlServer.AbsenceOf(isMariaDb: access < Access.MySqlConnection),
+        Access.BouncerContext => PgBouncer.Absence,
         _ => PostgresServer.Absence,
     };
 

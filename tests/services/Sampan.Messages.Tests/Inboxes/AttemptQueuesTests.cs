@@ -16,7 +16,7 @@ public sealed class AttemptQueuesTests
         Assert.Equal(1, (await EnterAsync("shop")).Line.Working);
 
         var tickets = await Task.WhenAll(calls.Take(16));
-        var retries = tickets.Select(ticket => ticket.RetryAsync(CancellationToken.None)).ToList();
+        var retries = tickets.Select(ticket => ticket.RetryAsync(Task.CompletedTask, default)).ToList();
         foreach (var (ticket, retry) in tickets.Zip(retries).Take(15))
         {
             await retry;

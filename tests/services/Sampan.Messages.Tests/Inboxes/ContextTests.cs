@@ -1,5 +1,8 @@
 using System.Data.Common;
+using Microsoft.Extensions.DependencyInjection;
 using Sampan.Messages.Tests.Fixture;
+using Sampan.Messages.Tests.Transactional;
+using Sampan.TestSupport.Clocks;
 using Sampan.TestSupport.Levels;
 
 namespace Sampan.Messages.Tests.Inboxes;
@@ -40,10 +43,19 @@ public sealed class ContextTests(Databases databases)
     public async Task A_lasting_conflict_is_an_error()
     {
         var bank = await databases.CreateAsync(Access.PostgresContext);
+        var time = new FrozenTime();
+        await using var app = new TestedBank(bank, services => services.AddSingleton<TimeProvider>(time));
+        bank.Services = app.Tester.Services;
         var call = Bank.NewCall();
-        await Assert.ThrowsAnyAsync<Exception>(
-            () => bank.CallAsync(call, () => bank.ExecuteAsync("""update "Accounts" set "Balance" = "Balance" + 1""")));
+
+        // The first attempt ends after 10 seconds, and the fourth one 30 seconds later.
+        await Assert.ThrowsAnyAsync<Exception>(() => bank.CallAsync(call, () =>
+        {
+            time.Advance(TimeSpan.FromSeconds(10));
+            return bank.ExecuteAsync("""update "Accounts" set "Balance" = "Balance" + 1""");
+        }));
+
         Assert.Same(SagaAnswer.Done, await bank.CallAsync(call));
-        Assert.Equal("100", await bank.ReadBalanceAsync());
+        Assert.Equal("74", await bank.ReadBalanceAsync());
     }
 }

@@ -1,8 +1,8 @@
 extern alias store;
-
 using Confluent.Kafka;
 using Microsoft.Extensions.Caching.Distributed;
 using Microsoft.Extensions.DependencyInjection;
+using Sampan.Calls;
 using Sampan.Inbox;
 using Sampan.Messages.Tests.Fixture;
 using Sampan.Messaging;
@@ -177,7 +177,7 @@ public sealed class KeyInboxTests(SharedQueue queue) : IClassFixture<SharedQueue
             var received = new ConsumeResult<byte[]?, byte[]?> { Message = new() { Headers = [] } };
             MessageHeaders.Add(received.Message.Headers, MessageHeaders.Id, _saga);
             MessageHeaders.Add(received.Message.Headers, SagaCall.TenantHeaderName, tenant);
-            await CallAsync(new Delivery(services, received, "orders", attempt: 1).Call, Add(1));
+            await CallAsync(new SagaCall(new Delivery(services, received, "orders", attempt: 1).Call), Add(1));
         }
 
         Assert.Equal(4, await Store.AddAsync(_saga, 0));

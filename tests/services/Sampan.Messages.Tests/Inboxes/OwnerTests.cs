@@ -1,10 +1,13 @@
 using System.Data.Common;
+using System.Text.Json;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Sampan.Base;
 using Sampan.Inbox;
 using Sampan.Messages.Tests.Fixture;
 using Sampan.Messages.Tests.Transactional;
+using Sampan.Messaging;
+using Sampan.Sending;
 
 namespace Sampan.Messages.Tests.Inboxes;
 
@@ -83,6 +86,33 @@ public sealed class OwnerTests(Databases databases)
 
         // Version 0.4 reads only this row, and skips a message only for this state.
         Assert.Equal("done", await app.Bank.ReadStateAsync(new SagaCall("17", nameof(Booking))));
+    }
+
+    [Fact]
+    public async Task A_message_waits_if_its_ID_belongs_to_a_class_that_may_have_been_renamed()
+    {
+        await using var app = Create(await databases.CreateAsync(Access.SqliteConnection), _shop);
+        var services = app.Tester.Services;
+        var settings = new HandlerSettings("payments");
+        var paid = new HandlerCall<Paid, Booking>(services, JsonSerializerOptions.Web, settings);
+        var refunded = new HandlerCall<Refunded, Booking>(services, JsonSerializerOptions.Web, settings);
+
+        await DeliverAsync(new Paid(30), paid);
+        var failure = await Assert.ThrowsAsync<InvalidOperationException>(
+            () => DeliverAsync(new Refunded(10), refunded));
+        await DeliverAsync(new Refunded(10), paid, refunded);
+
+        Assert.Contains("OwnerTests.Paid", failure.Message, StringComparison.Ordinal);
+        await app.AssertAsync(80);
+
+        Task DeliverAsync<T>(T value, params IHandlerCall[] handlers)
+        {
+            var group = new HandlerGroup(services, JsonSerializerOptions.Web, settings);
+            Array.ForEach(handlers, group.Add);
+            var message = services.GetRequiredService<MessageWriter>()
+                .Write("payments", value, null, new() { Id = "17" });
+            return group.CallAsync(new() { Message = message.ToKafka() }, attempt: 1, CancellationToken.None);
+        }
     }
 
     [Fact]

@@ -28,7 +28,7 @@ public sealed class RenamedServiceTests(Databases databases)
             from isRecorded in both
             from hasOther in both
             from hasMessages in both
-            select $"{DerivedGroup.Decide(isRecorded, hasOther, hasMessages)}";
+            select $"{HandlerGroupName.Decide(isRecorded, hasOther, hasMessages)}";
 
         Assert.Equal("Record Record Refuse Record Accept Accept Accept Accept", string.Join(' ', verdicts));
     }
@@ -52,6 +52,21 @@ public sealed class RenamedServiceTests(Databases databases)
         await RunAsync<Booking>(bank, _accounting, group: "billing");
 
         Assert.Contains("add .Group(\"billing\")", refusal.Message, StringComparison.Ordinal);
+        Assert.StartsWith("70", await bank.ReadBalanceAsync(), StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("billing", "legacy")]
+    [InlineData("accounting", "billing")]
+    public async Task A_handler_that_no_longer_states_its_group_is_refused(string service, string group)
+    {
+        var bank = await databases.CreateAsync(Access.SqliteConnection);
+        await RunAsync<Booking>(bank, _billing, group: group);
+
+        var refusal = await Assert.ThrowsAsync<RenamedServiceException>(
+            () => RunAsync<Booking>(bank, _billing with { Service = service }));
+
+        Assert.Contains($"add .Group(\"{group}\")", refusal.Message, StringComparison.Ordinal);
         Assert.StartsWith("70", await bank.ReadBalanceAsync(), StringComparison.Ordinal);
     }
 

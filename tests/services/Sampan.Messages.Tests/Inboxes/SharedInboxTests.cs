@@ -1,5 +1,4 @@
 extern alias store;
-
 using System.Data.Common;
 using System.Text.Json;
 using Confluent.Kafka;
@@ -9,8 +8,11 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Hosting.Internal;
 using Sampan.Base;
+using Sampan.Inbox;
 using Sampan.Messages.Tests.Fixture;
 using Sampan.Messaging;
+using Sampan.Outbox;
+using Sampan.Steps;
 using Sampan.Transactional;
 using KeyTransaction = store::Sampan.KeyTransaction;
 
@@ -192,14 +194,14 @@ public sealed class SharedInboxTests(Databases databases, SharedQueue queue)
     private static void AssertSays(Exception refusal, string text) =>
         Assert.Contains(text, refusal.Message, StringComparison.Ordinal);
 
-    private static OutgoingMessage Write<T>(TransactionTester app, T value, string? id) =>
+    private static OutboxEntry Write<T>(TransactionTester app, T value, string? id) =>
         app.Services.GetRequiredService<MessageWriter>().Write("test", value, key: null, new() { Id = id });
 
     private static Task<SagaAnswer> StepAsync(TransactionTester app, bool inKeys, SagaCall call) => inKeys
         ? new TransactionalStep<int, InKeys>(app.Services).CallAsync(call, () => 1, null, CancellationToken.None)
         : new TransactionalStep<int, InSql>(app.Services).CallAsync(call, () => 1, null, CancellationToken.None);
 
-    private SagaCall InCode() => new(_id, _step) { IsStepInCode = true };
+    private SagaCall InCode() => new(_id, _step) { Origin = InboxCall.Origins.Local };
 
     private SagaCall FromClient() => new(_id, _step);
 

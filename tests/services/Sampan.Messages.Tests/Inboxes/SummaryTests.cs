@@ -1,3 +1,4 @@
+using Sampan.Calls;
 using Sampan.Inbox;
 using Sampan.Plan;
 

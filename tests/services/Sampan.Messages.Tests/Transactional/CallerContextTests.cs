@@ -33,7 +33,7 @@ public sealed class CallerContextTests
             }
         }));
 
-        Assert.Contains("Wallet in the Purse of its caller", failure.Message, StringComparison.Ordinal);
+        Assert.Matches("Purse .*of its caller", failure.Message);
         Assert.Equal([100], await request.ReadBalancesAsync());
         await request.CallAsync(async own => (await own.Wallets.SingleAsync()).Balance -= 30);
         Assert.Equal([70], await request.ReadBalancesAsync());

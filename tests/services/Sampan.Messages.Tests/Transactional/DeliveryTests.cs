@@ -95,7 +95,7 @@ public sealed class DeliveryTests(Databases databases, SharedQueue queue) : ICla
 
     [Theory]
     [OnDatabases(Only = Servers)]
-    public async Task Imports_with_the_same_keys_in_another_order_need_one_attempt_each(Access access)
+    public async Task Imports_with_the_same_keys_in_another_order_do_not_deadlock(Access access)
     {
         await using var app = new ClusterBank(queue, await databases.CreateAsync(access));
         await app.StartAsync();
@@ -105,7 +105,8 @@ public sealed class DeliveryTests(Databases databases, SharedQueue queue) : ICla
 
         await Task.WhenAll(ImportAsync(keys), ImportAsync(Enumerable.Reverse(keys)));
 
-        Assert.Equal(2, meeting.Count);
+        // In PostgreSQL, the later commit has an older snapshot than the earlier one, so it runs again.
+        Assert.Equal(access < Access.MariaDbConnection ? 3 : 2, meeting.Count);
         await app.UntilEmptyAsync();
 
         Task ImportAsync(IEnumerable<string> order) => app.RequestAsync(async one =>

@@ -16,19 +16,26 @@ public sealed class LoopTests(Databases databases)
     [Fact]
     public void Each_end_of_an_attempt_has_one_consequence()
     {
+        // The first attempt, then many attempts in a short time, and then a few attempts in a long time.
+        (int Retries, TimeSpan Time)[] moments =
+            [(0, TimeSpan.Zero), (29, TimeSpan.Zero), (3, TimeSpan.FromSeconds(30))];
         var table =
             from end in Enum.GetValues<AttemptPlan.End>()
-            select $"{end}: " + string.Join(' ', Enum.GetValues<AttemptPlan.Kind>().Select(kind => string.Join(
-                '/', new[] { AttemptPlan.After(kind, end, false), AttemptPlan.After(kind, end, true) }.Distinct())));
+            let kinds =
+                from kind in Enum.GetValues<AttemptPlan.Kind>()
+                let steps = moments.Select(one => AttemptPlan.After(kind, end, one.Retries, one.Time)).ToList()
+                select string.Join('/', steps.Distinct().Count() == 1 ? steps.Take(1) : steps)
+            select $"{end}: {string.Join(' ', kinds.Distinct().Count() == 1 ? kinds.Take(1) : kinds)}";
 
         // The columns are a request, a step that can be refused, and a call that is retried until it succeeds.
         Assert.Equal(
             [
-                "Committed: Answer Answer Answer",
+                "Committed: Answer",
                 "Refused: Throw StoreRefusal Answer",
-                "Conflict: Retry/Throw Retry/Throw Retry/Throw",
-                "Failed: Throw Throw Throw",
+                "Conflict: PauseAndRetry/PauseAndRetry/Throw",
+                "Failed: Throw",
                 "InDoubt: ThrowInDoubt Throw Throw",
+                "Stale: Retry/Throw/Retry",
             ],
             table);
     }

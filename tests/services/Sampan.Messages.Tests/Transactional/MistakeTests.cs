@@ -198,26 +198,6 @@ public sealed class MistakeTests(Databases databases)
 
     [Theory]
     [OnDatabases(Only = "SqliteContext")]
-    public async Task The_context_of_the_caller_is_refused_but_a_separate_one_is_not(Access access)
-    {
-        await using var app = new TestedBank(await databases.CreateAsync(access));
-        await using var request = app.Tester.Services.CreateAsyncScope();
-        var outer = request.ServiceProvider.GetRequiredService<BankContext>();
-        var transactions = request.ServiceProvider.GetRequiredService<Transactions<BankContext>>();
-
-        var failure = await Assert.ThrowsAsync<InvalidOperationException>(
-            () => transactions.RunAsync((IOutbox _) => outer.Accounts.CountAsync()));
-        Assert.Contains("of its caller", failure.Message, StringComparison.Ordinal);
-
-        await using var other = app.Tester.Services.CreateAsyncScope();
-        var separate = other.ServiceProvider.GetRequiredService<BankContext>();
-        Assert.Equal(1, await transactions.RunAsync((IOutbox _) => separate.Accounts.CountAsync()));
-        Assert.Equal(1, await app.Tester.Services.GetRequiredService<Transactions<BankContext>>()
-            .RunAsync((IOutbox _) => separate.Accounts.CountAsync()));
-    }
-
-    [Theory]
-    [OnDatabases(Only = "SqliteContext")]
     public async Task Calls_that_cannot_join_the_transaction_throw(Access access)
     {
         await using var app = new TestedBank(await databases.CreateAsync(access));

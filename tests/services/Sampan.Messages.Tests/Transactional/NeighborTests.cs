@@ -41,7 +41,7 @@ public sealed class NeighborTests(Databases databases)
             await one.SendAsync("audited");
         }));
 
-        Assert.Contains("has changed Audit", failure.Message, StringComparison.Ordinal);
+        Assert.Contains("changes a Audit", failure.Message, StringComparison.Ordinal);
         await app.AssertAsync(100);
     }
 

@@ -144,7 +144,7 @@ internal sealed class CountedLimit
             {
                 foreach (var deletion in deletions)
                 {
-                    await _cluster.Connection.WriteAsync(deletion, stop).ConfigureAwait(false);
+                    await _cluster.Connection.CommitAsync(deletion, stop).ConfigureAwait(false);
                 }
             }
             catch (EtcdException exception) when (exception.IsRetryable)
@@ -160,6 +160,9 @@ internal sealed class CountedLimit
     {
         // The caller holds the lock.
         await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+
+        // The loop also serves other callers, and a permit stays used after a rollback.
+        using var outside = CurrentTransaction.Suppress();
         while (PlanStep(partition) is { } step)
         {
             var running = RunAsync(step);
@@ -239,7 +242,7 @@ internal sealed class CountedLimit
         switch (step)
         {
             case PermitStep.WriteEtcdKey write:
-                var result = await _cluster.Connection.WriteAsync(write.Transaction, limit).ConfigureAwait(false);
+                var result = await _cluster.Connection.CommitAsync(write.Transaction, limit).ConfigureAwait(false);
                 lock (_gate)
                 {
                     _table.Apply(write.Transaction.KeysAfter(result), write.Key);
@@ -258,7 +261,7 @@ internal sealed class CountedLimit
                 return false;
             case PermitStep.ExtendMarker extension:
                 // Until the watch shows the new marker, the next step repeats this one, without an effect.
-                await _cluster.Connection.WriteAsync(extension.Transaction, limit).ConfigureAwait(false);
+                await _cluster.Connection.CommitAsync(extension.Transaction, limit).ConfigureAwait(false);
                 return false;
             default:
                 throw new ArgumentException($"The step {step.GetType().Name} is unknown.", nameof(step));

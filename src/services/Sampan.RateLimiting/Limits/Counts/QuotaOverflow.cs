@@ -77,7 +77,7 @@ internal sealed class QuotaOverflow(QuotaCluster cluster, CountTable table, Lock
             await ReserveAsync(round, stop).ConfigureAwait(false);
             if (round.Creation is { } creation)
             {
-                await cluster.Connection.WriteAsync(creation, stop).ConfigureAwait(false);
+                await cluster.Connection.CommitAsync(creation, stop).ConfigureAwait(false);
             }
         }
         catch (EtcdException exception) when (exception.IsRetryable)
@@ -169,7 +169,7 @@ internal sealed class QuotaOverflow(QuotaCluster cluster, CountTable table, Lock
         }
 
         async Task WriteAsync(EtcdTransaction reservation) =>
-            await cluster.Connection.WriteAsync(reservation, stop).ConfigureAwait(false);
+            await cluster.Connection.CommitAsync(reservation, stop).ConfigureAwait(false);
     }
 
     private sealed record Round(OverflowMarker Marker, int Places, long PlacesEnd, EtcdTransaction? Creation);

@@ -109,7 +109,7 @@ internal sealed class ShareAllocator(QuotaCluster cluster)
             return null;
         }
 
-        var result = await cluster.Connection.WriteAsync(
+        var result = await cluster.Connection.CommitAsync(
             new EtcdTransaction().Put(_tableKey, table.ToJson(), stored?.ModRevision ?? 0), cancellation)
             .ConfigureAwait(false);
         return result.IsApplied ? (table.Version, reports.Count) : null;

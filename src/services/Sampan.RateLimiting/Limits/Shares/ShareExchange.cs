@@ -192,7 +192,7 @@ internal sealed class ShareExchange
     {
         while (_keyRevision > 0)
         {
-            var result = await _cluster.Connection.WriteAsync(
+            var result = await _cluster.Connection.CommitAsync(
                 new EtcdTransaction().Delete(_key, _keyRevision), cancellation).ConfigureAwait(false);
             _keyRevision = result.Found.Find(_key)?.ModRevision ?? 0;
         }
@@ -224,7 +224,7 @@ internal sealed class ShareExchange
 
         try
         {
-            var result = await _cluster.Connection.WriteAsync(
+            var result = await _cluster.Connection.CommitAsync(
                 new EtcdTransaction().Put(_key, report.ToJson(), _keyRevision, session.LeaseId), stop)
                 .ConfigureAwait(false);
             _keyRevision = result.Found.Find(_key)?.ModRevision ?? (result.IsApplied ? result.Revision : 0);

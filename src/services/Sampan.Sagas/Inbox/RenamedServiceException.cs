@@ -1,4 +1,0 @@
-namespace Sampan.Inbox;
-
-/// <summary>An inbox has refused a <see cref="DerivedGroup"/>.</summary>
-internal sealed class RenamedServiceException(string message) : InvalidOperationException(message);
