@@ -28,8 +28,7 @@ internal static class Application
             "--urls=http://127.0.0.1:0", $"--SampanServices:Endpoints={endpoints}", $"--SampanServices:Kafka={kafka}",
         ]);
 
-        // EF Core logs each conflict of a serializable transaction as an error.
-        builder.Logging.SetMinimumLevel(LogLevel.Warning).AddFilter("Microsoft.EntityFrameworkCore", LogLevel.None);
+        builder.Logging.SetMinimumLevel(LogLevel.Warning);
         if (variant == Variant.Wolverine)
         {
             builder.UseWolverine(options => ConfigureWolverine(options, database, kafka));

@@ -26,7 +26,7 @@ public sealed class SamplePackages : IAsyncLifetime
         "Sagas", "Server", "Services", "Simulation", "Storage", "Store", "Templates",
         "Testing", "Transport", "Npgsql", "Cli", "Quartz", "RateLimiting", "Answers", "Wire",
         "Messages", "Queue", "Queue.Catalog", "Queue.Machine", "Npgsql.EntityFrameworkCore",
-        "Messages.EntityFrameworkCore", "Operations",
+        "Messages.EntityFrameworkCore", "Operations", "Transactions", "Transactions.EntityFrameworkCore",
     ];
 
     private static readonly string[] _samples =
