@@ -51,6 +51,7 @@ public readonly record struct KeyWrite
     /// <param name="topic">
     /// The topic. It is created as for a producer if it does not exist. The client of a service adds the service's
     /// <c>TopicPrefix</c>. It refuses a name that already begins with that prefix: use <see cref="SendWithoutPrefix"/>.
+    /// With another <c>Root</c> and without that setting, the write throws an <see cref="InvalidOperationException"/>.
     /// </param>
     /// <param name="key">Selects the partition. Null if the order does not matter.</param>
     /// <param name="value">The value of the message.</param>
@@ -143,14 +144,13 @@ public readonly record struct KeyWrite
     /// <summary>Returns the operation, in which the topic of a message has its full name.</summary>
     internal WriteOperation OperationIn(Base.NameScope scope)
     {
-        if (!NeedsPrefix || scope.TopicPrefix.Length == 0
-            || OutboxMessage.TryDecode(Operation.Operand) is not { } message)
+        if (!NeedsPrefix || scope.IsDefaultEnvironment || OutboxMessage.TryDecode(Operation.Operand) is not { } message)
         {
             return Operation;
         }
 
         var topic = scope.TopicOf(message.Topic);
-        if (message.Topic.StartsWith(scope.TopicPrefix, StringComparison.Ordinal))
+        if (scope.TopicPrefix.Length > 0 && message.Topic.StartsWith(scope.TopicPrefix, StringComparison.Ordinal))
         {
             // Programs for version 0.4 add the prefix themselves, but a topic can also begin with it by chance.
             throw new ArgumentException(

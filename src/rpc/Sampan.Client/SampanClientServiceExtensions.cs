@@ -1,5 +1,6 @@
 using Grpc.Net.ClientFactory;
 using Microsoft.Extensions.Caching.Distributed;
+using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Logging;
@@ -75,7 +76,7 @@ public static class SampanClientServiceExtensions
                 provider.GetService<TimeProvider>() ?? SampanClient.RealTime)
             {
                 Logger = provider.GetService<ILogger<SampanClient>>(),
-                Scope = provider.GetService<NameScope>(),
+                Scope = ScopeOf(provider),
                 CallsApplication = grpc is not null || options.Channel is not null,
             };
         });
@@ -113,12 +114,27 @@ public static class SampanClientServiceExtensions
         var store = provider.GetService<KeyValueStore>() ?? provider.GetService<SampanClient>()?.KeyValues()
             ?? throw new InvalidOperationException(
                 "AddSampanCache needs AddSampanServices, AddSampanClient or AddKeyValues.");
-        var scope = provider.GetService<NameScope>() ?? NameScope.Default;
+        var scope = ScopeOf(provider);
         var time = provider.GetService<TimeProvider>() ?? SampanClient.RealTime;
         return new KeyValueCache(store, prefix ?? scope.CachePrefix, time)
         {
             Earlier = prefix is null ? UnownedEntries.Of(scope, store) : null,
         };
+    }
+
+    // An application without a connection to the etcd keys states its environment with the same settings.
+    private static NameScope ScopeOf(IServiceProvider provider)
+    {
+        if (provider.GetService<NameScope>() is { } scope)
+        {
+            return scope;
+        }
+
+        var settings = provider.GetService<IConfiguration>();
+        return NameScope.Of(
+            settings?["SampanServices:Root"] ?? NameScope.DefaultRoot,
+            settings?[NameScope.PrefixSetting],
+            service: null);
     }
 
     private static string NameOf(string address) => $"Sampan {address}";
@@ -128,7 +144,7 @@ public static class SampanClientServiceExtensions
         public SampanClient Create(IServiceProvider provider) =>
             new(options(), provider.GetService<TimeProvider>() ?? SampanClient.RealTime)
             {
-                Scope = provider.GetService<NameScope>(),
+                Scope = ScopeOf(provider),
             };
     }
 }

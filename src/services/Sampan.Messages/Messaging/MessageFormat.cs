@@ -1,7 +1,6 @@
 using System.Text.Json;
 using Confluent.Kafka;
 using Microsoft.AspNetCore.Http.Json;
-using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Options;
 using Sampan.Base;
@@ -13,7 +12,7 @@ namespace Sampan.Messaging;
 internal sealed class MessageFormat
 {
     /// <summary>The setting with the beginning of all names of topics and consumer groups.</summary>
-    public const string PrefixSetting = NameScopes.PrefixSetting;
+    public const string PrefixSetting = NameScope.PrefixSetting;
 
     /// <summary>The largest batch that a topic can allow.</summary>
     public const int BatchBytesMax = (64 << 20) + (64 << 10);
@@ -25,22 +24,14 @@ internal sealed class MessageFormat
     public MessageFormat(IServiceProvider provider)
     {
         Scope = NameScopes.Of(provider);
-        var root = Scope.Root;
+        Scope.RequireTopics();
         if (Prefix.Length > 0)
         {
             TopicNames.Check(Prefix, PrefixSetting);
         }
-        else if (root is not NameScope.DefaultRoot)
+        else if (Scope.Root is not NameScope.DefaultRoot)
         {
-            // A prefix that is derived from the root would silently abandon the topics of an existing service.
-            if (provider.GetService<IConfiguration>()?[PrefixSetting] is null)
-            {
-                throw new InvalidOperationException(
-                    $"The Root is {root}, but {PrefixSetting} is missing, so all environments would share their "
-                    + "topics. Set a prefix such as \"staging-\", or \"\" to keep the shared topics.");
-            }
-
-            Log.SharedTopics(SampanMessageExtensions.LoggerOf(provider), root, PrefixSetting);
+            Log.SharedTopics(SampanMessageExtensions.LoggerOf(provider), Scope.Root, PrefixSetting);
         }
 
         Json = StrictJson.From(provider.GetRequiredService<IOptions<JsonOptions>>().Value.SerializerOptions);
