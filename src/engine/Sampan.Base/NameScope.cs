@@ -27,6 +27,9 @@ internal sealed record NameScope(string Root, string TopicPrefix, string? Servic
     /// <summary>Whether the application has set an empty prefix, to share the topics of all environments.</summary>
     public bool SharesTopics { get; init; }
 
+    /// <summary>The name of the host's application. It owns the cache if there is no service.</summary>
+    public string Application { get; init; } = string.Empty;
+
     /// <summary>Whether the application states neither a root nor a topic prefix.</summary>
     public bool IsDefaultEnvironment => Root is DefaultRoot && TopicPrefix.Length == 0;
 
@@ -38,12 +41,9 @@ internal sealed record NameScope(string Root, string TopicPrefix, string? Servic
     {
         get
         {
-            if (!IsDefaultEnvironment)
-            {
-                return $"{Caches}@{Service},{Environment}/";
-            }
-
-            return Service is null ? Caches : $"{Caches}@{Service}/";
+            // No service has a name that begins with '@'.
+            var owner = Service ?? $"@{Uri.EscapeDataString(Application)}";
+            return IsDefaultEnvironment ? $"{Caches}@{owner}/" : $"{Caches}@{owner},{Environment}/";
         }
     }
 

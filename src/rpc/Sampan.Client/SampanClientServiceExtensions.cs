@@ -1,8 +1,10 @@
+using System.Reflection;
 using Grpc.Net.ClientFactory;
 using Microsoft.Extensions.Caching.Distributed;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
+using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Sampan.Base;
 using Sampan.Calls;
@@ -89,7 +91,8 @@ public static class SampanClientServiceExtensions
     /// <param name="services">The services of the application.</param>
     /// <param name="prefix">
     /// The beginning of all keys of the cache. Applications with one prefix share entries, also across environments. By
-    /// default, each service of each environment has its own prefix below <c>cache/</c>.
+    /// default, each service of each environment has its own prefix below <c>cache/</c>. An application that is no
+    /// service is identified by the host's <c>ApplicationName</c>.
     /// </param>
     public static IServiceCollection AddSampanCache(this IServiceCollection services, string? prefix = null)
     {
@@ -114,7 +117,11 @@ public static class SampanClientServiceExtensions
         var store = provider.GetService<KeyValueStore>() ?? provider.GetService<SampanClient>()?.KeyValues()
             ?? throw new InvalidOperationException(
                 "AddSampanCache needs AddSampanServices, AddSampanClient or AddKeyValues.");
-        var scope = ScopeOf(provider);
+
+        // A host takes its default name from the entry assembly too.
+        var application = provider.GetService<IHostEnvironment>()?.ApplicationName
+            ?? Assembly.GetEntryAssembly()?.GetName().Name;
+        var scope = ScopeOf(provider) with { Application = application ?? string.Empty };
         var time = provider.GetService<TimeProvider>() ?? SampanClient.RealTime;
         return new KeyValueCache(store, prefix ?? scope.CachePrefix, time)
         {

@@ -83,7 +83,7 @@ public sealed class CacheTests
         var builder = WebApplication.CreateSlimBuilder();
         builder.Logging.ClearProviders();
         builder.Services.AddDataProtection().UseEphemeralDataProtectionProvider();
-        builder.Services.AddSampanCache().AddSession().AddHybridCache();
+        builder.Services.AddSampanCache(prefix: "cache/").AddSession().AddHybridCache();
         builder.Services.AddSampanClient(options =>
         {
             options.Addresses = [$"{cluster.Members[0].Endpoint}"];

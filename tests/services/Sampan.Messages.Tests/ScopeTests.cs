@@ -3,6 +3,8 @@ extern alias store;
 using Microsoft.Extensions.Caching.Distributed;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Hosting.Internal;
 using Sampan.Base;
 using Sampan.Inbox;
 using Sampan.Messages.Tests.Fixture;
@@ -99,20 +101,47 @@ public sealed class ScopeTests(SharedQueue queue) : IClassFixture<SharedQueue>, 
     }
 
     [Fact]
-    public async Task The_default_environment_shares_a_cache_entry_of_0_4_until_it_is_removed()
+    public async Task Each_application_without_a_service_has_its_own_cache()
     {
-        var (earlier, shop, staging) = (CacheOf(_shop, prefix: "cache/"), CacheOf(_shop), CacheOf(_staging));
-        await shop.SetStringAsync(_key, "outdated");
+        // One application has the name of a service, and one name has the separator of keys.
+        IDistributedCache[] caches =
+        [
+            CacheOf(application: "shop"), CacheOf(application: "Web"), CacheOf(application: "Web/x"), CacheOf(_shop),
+            CacheOf(_shop with { Service = "payroll" }),
+        ];
+        foreach (var (index, cache) in caches.Index())
+        {
+            Assert.Null(await cache.GetStringAsync(_key));
+            await cache.SetStringAsync(_key, $"{index}");
+        }
+
+        foreach (var (index, cache) in caches.Index())
+        {
+            Assert.Equal($"{index}", await cache.GetStringAsync(_key));
+        }
+
+        Assert.Equal("1", await CacheOf(application: "Web").GetStringAsync(_key));
+        Assert.Null(await caches[1].GetStringAsync($"x/{_key}"));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task The_default_environment_shares_a_cache_entry_of_0_4_until_it_is_removed(bool isService)
+    {
+        var (earlier, staging) = (CacheOf(_shop, prefix: "cache/"), CacheOf(_staging));
+        var own = isService ? CacheOf(_shop) : CacheOf(application: "Web");
+        await own.SetStringAsync(_key, "outdated");
         await earlier.SetStringAsync(_key, "old");
         Assert.Null(await staging.GetStringAsync(_key));
         await staging.RemoveAsync(_key);
-        Assert.Equal("old", await shop.GetStringAsync(_key));
+        Assert.Equal("old", await own.GetStringAsync(_key));
 
-        await shop.SetStringAsync(_key, "new");
+        await own.SetStringAsync(_key, "new");
         Assert.Equal("new", await earlier.GetStringAsync(_key));
 
-        await shop.RemoveAsync(_key);
-        Assert.Null(await earlier.GetStringAsync(_key) ?? await shop.GetStringAsync(_key));
+        await own.RemoveAsync(_key);
+        Assert.Null(await earlier.GetStringAsync(_key) ?? await own.GetStringAsync(_key));
     }
 
     [Fact]
@@ -199,6 +228,13 @@ public sealed class ScopeTests(SharedQueue queue) : IClassFixture<SharedQueue>, 
 
     private IDistributedCache CacheOf(NameScope scope, string? prefix = null) =>
         Create(scope, prefix).Services.GetRequiredService<IDistributedCache>();
+
+    private IDistributedCache CacheOf(string application)
+    {
+        _applications.Add(new TransactionTester(services => AddClient(services).AddSampanCache()
+            .AddSingleton<IHostEnvironment>(new HostingEnvironment { ApplicationName = application })));
+        return _applications[^1].Services.GetRequiredService<IDistributedCache>();
+    }
 
     private Task<SagaAnswer> CallAsync(TransactionTester app, bool isUndo) => app.Services
         .GetRequiredService<Transactions<KeyTransaction>>()

@@ -17,12 +17,12 @@ internal sealed class UnownedEntries(KeyValueStore store)
     /// environment, so only the default one uses them.
     /// </summary>
     public static UnownedEntries? Of(NameScope scope, KeyValueStore store) =>
-        scope is { IsDefaultEnvironment: true, Service: not null } ? new(store) : null;
+        scope.IsDefaultEnvironment ? new(store) : null;
 
     /// <summary>Returns the entry of a key; null if there is none.</summary>
     public async Task<KeyValue?> FindAsync(string key, CancellationToken token)
     {
-        // These keys belong to the caches of services.
+        // These keys belong to the default caches.
         if (_isDenied || key.StartsWith('@'))
         {
             return null;
