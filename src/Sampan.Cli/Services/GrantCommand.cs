@@ -33,8 +33,9 @@ internal static class GrantCommand
             "Gives the user of a service its permissions.",
             """
             Creates the role SERVICE, and gives it to the user. The role allows discovery, rate
-            limits, alarms, what the options name, and what is the service's own: its document
-            and `shared`, its cache and scheduler, and the locks whose names begin with SERVICE/.
+            limits, raising alarms, what the options name, and what is the service's own: its
+            document and `shared`, its cache and scheduler, and the locks whose names begin with
+            SERVICE/.
             At its start, the service also gets the sagas, schedulers and leader services that
             it declares, if they are new.
             With --root or --topic-prefix, the role has a name for that environment. Give each

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Grpc.Core;
 
 namespace Sampan;
 
@@ -20,6 +21,9 @@ public sealed class ClusterAlarms
     private readonly EtcdConnection _connection;
     private readonly AlarmKeys _keys;
 
+    // The role of a service may write alarms, but not read them. Each denial adds a line to the cluster's audit log.
+    private volatile bool _isReadDenied;
+
     /// <summary>Creates it for a cluster.</summary>
     public ClusterAlarms(EtcdConnection connection)
     {
@@ -27,7 +31,7 @@ public sealed class ClusterAlarms
         _keys = new AlarmKeys(connection.Root);
     }
 
-    /// <summary>Returns the alarms that exist, by name.</summary>
+    /// <summary>Returns the alarms that exist, by name. The role of a service does not allow this.</summary>
     public async Task<IReadOnlyList<Alarm>> ReadAsync(CancellationToken cancellation = default)
     {
         var items = await _connection.ReadAsync(EtcdRange.Prefix(_keys.Items), cancellation).ConfigureAwait(false);
@@ -67,8 +71,13 @@ public sealed class ClusterAlarms
     public async Task<int> EndAllAsync(string name, CancellationToken cancellation = default)
     {
         var items = EtcdRange.Prefix(_keys.ItemsOf(Checked(name)));
+        if (await TryReadAsync(items, cancellation).ConfigureAwait(false) is not { } found)
+        {
+            return (int)await DeleteAsync(items, cancellation).ConfigureAwait(false);
+        }
+
         var count = 0;
-        foreach (var key in (await _connection.ReadAsync(items, cancellation).ConfigureAwait(false)).All.Keys)
+        foreach (var key in found.All.Keys)
         {
             count += await ChangeAsync(key, text: null, cancellation).ConfigureAwait(false) ? 1 : 0;
         }
@@ -101,11 +110,16 @@ public sealed class ClusterAlarms
         return true;
     }
 
-    /// <summary>Writes a key, or deletes it if there is no text. Returns whether that changed something.</summary>
+    /// <summary>Writes a key, or deletes it if there is no text. Returns false if that was unnecessary.</summary>
     /// <exception cref="EtcdException">The cluster did not answer, or refused it.</exception>
     internal async Task<bool> ChangeAsync(string key, string? text, CancellationToken cancellation, long lease = 0)
     {
-        var found = (await _connection.ReadAsync(EtcdRange.Key(key), cancellation).ConfigureAwait(false)).Find(key);
+        if (await TryReadAsync(EtcdRange.Key(key), cancellation).ConfigureAwait(false) is not { } keys)
+        {
+            return await OverwriteAsync(key, text, lease, cancellation).ConfigureAwait(false);
+        }
+
+        var found = keys.Find(key);
         while (text is null ? found is not null : found is null || found.Lease != lease
             || !string.Equals(found.Text, text, StringComparison.Ordinal))
         {
@@ -128,4 +142,39 @@ public sealed class ClusterAlarms
     private static string Checked(string name) => AlarmKeys.IsName(name)
         ? name
         : throw new ArgumentException($"The alarm is '{name}'; {AlarmKeys.NameRule}.", nameof(name));
+
+    // Returns null if the user may not read. A read saves the write if nothing changes.
+    private async Task<EtcdKeys?> TryReadAsync(EtcdRange range, CancellationToken cancellation)
+    {
+        if (_isReadDenied)
+        {
+            return null;
+        }
+
+        try
+        {
+            return await _connection.ReadAsync(range, cancellation).ConfigureAwait(false);
+        }
+        catch (EtcdException denial) when (denial.Code is StatusCode.PermissionDenied)
+        {
+            _isReadDenied = true;
+            return null;
+        }
+    }
+
+    private async Task<bool> OverwriteAsync(string key, string? text, long lease, CancellationToken cancellation)
+    {
+        if (text is null)
+        {
+            return await DeleteAsync(EtcdRange.Key(key), cancellation).ConfigureAwait(false) > 0;
+        }
+
+        await _connection.CommitAsync(new EtcdTransaction().Overwrite(key, text, lease), cancellation)
+            .ConfigureAwait(false);
+        return true;
+    }
+
+    private async Task<long> DeleteAsync(EtcdRange range, CancellationToken cancellation) =>
+        (await _connection.CommitAsync(new EtcdTransaction().Delete(range), cancellation).ConfigureAwait(false))
+        .Deleted;
 }

@@ -159,6 +159,7 @@ public sealed class EtcdConnection : IDisposable
         return new(response.Succeeded || (isUnknown && transaction.HasTakenEffect(found)), found, attempts)
         {
             IsOutcomeUnknown = isUnknown,
+            Deleted = response.Responses.Sum(answer => answer.ResponseDeleteRange?.Deleted ?? 0),
         };
     }
 

@@ -55,11 +55,19 @@ public sealed class EtcdTransaction
     }
 
     /// <summary>Writes a key, whatever it has. Add a comparison that makes this safe.</summary>
-    internal EtcdTransaction Put(string key, string value)
+    internal EtcdTransaction Put(string key, string value) => Overwrite(key, value, lease: 0);
+
+    /// <summary>Writes a key with a lease, whatever it has. This needs no permission to read the key.</summary>
+    internal EtcdTransaction Overwrite(string key, string value, long lease)
     {
         Request.Success.Add(new RequestOp
         {
-            RequestPut = new PutRequest { Key = KeyNames.Encode(key), Value = ByteString.CopyFromUtf8(value) },
+            RequestPut = new PutRequest
+            {
+                Key = KeyNames.Encode(key),
+                Value = ByteString.CopyFromUtf8(value),
+                Lease = lease,
+            },
         });
         return this;
     }

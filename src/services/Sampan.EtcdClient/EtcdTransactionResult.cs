@@ -21,6 +21,9 @@ public sealed class EtcdTransactionResult
     /// <summary>The keys of a refused transaction as they are now; of an applied one, none.</summary>
     public EtcdKeys Found { get; }
 
+    /// <summary>How many keys the last attempt has deleted.</summary>
+    internal long Deleted { get; init; }
+
     /// <summary>How often the request was sent. A member can still execute an attempt that it did not answer.</summary>
     internal int Attempts { get; }
 }

@@ -23,6 +23,12 @@ public sealed class ServiceRightsTests
     };
 
     [Theory]
+    [InlineData("alarms/backup/default", "w", "w")]
+    [InlineData("alarms/handlers.bills.pay/1", "w", "rw")]
+    [InlineData("alarms/handlers.bills.payroll/1", "w", "w")]
+    [InlineData("alarms/jobs.pay/a", "rw", "rw")]
+    [InlineData("alarms/jobs.night-ly/a", "w", "rw")]
+    [InlineData("alarms/jobs.payroll/a", "w", "w")]
     [InlineData("config/pay/current", "r", "r")]
     [InlineData("config/shared/current", "r", "r")]
     [InlineData("config/payroll/current", "", "r")]
@@ -81,8 +87,14 @@ public sealed class ServiceRightsTests
         var granted = ClaimRules.Grant(ClaimOf(name), [role, other], hasKeys ? prefixes : [], isEnabled: true);
         var earlier = ClaimRules.Grant(ClaimOf(name), [role, other], hasKeys ? prefixes : [], isEnabled: false);
 
-        Assert.Equal(isGranted ? prefixes.Select(Allow) : [], granted);
-        Assert.Equal(name.Name is "pay" ? [] : prefixes.Select(Allow), earlier);
+        var all = prefixes.Select(Allow).ToList();
+        if (name.Kind is DeclaredName.Scheduler)
+        {
+            all.Insert(0, new Permission(Allow($"/sampan/alarms/jobs.{name.Name}/")) { PermType = Read });
+        }
+
+        Assert.Equal(isGranted ? all : [], granted);
+        Assert.Equal(name.Name is "pay" ? [] : all, earlier);
     }
 
     [Theory]

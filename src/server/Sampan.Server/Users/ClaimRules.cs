@@ -58,24 +58,30 @@ internal static class ClaimRules
             prefix => !role.RangesFor(Write).Any(range => Covers(range, RangeOf(prefix))));
         var isTaken = missing.Any(
             prefix => stored.Contains(prefix, StringComparer.Ordinal) || IsOfAnother(RangeOf(prefix), claim, roles));
-        if (isEnabled && isTaken)
+        if (missing.Length == 0 || (isEnabled && isTaken))
         {
             return [];
         }
 
+        // The application starts when it has the other permissions, so these come first.
+        var alarms = claim.Name.AlarmsIn(claim.Root)
+            .Where(prefix => !role.RangesFor(Read).Any(range => Covers(range, RangeOf(prefix))));
         return
         [
-            .. missing.Select(RangeOf).Select(range => new Permission
-            {
-                Key = ByteString.CopyFrom(range.Start.Span),
-                RangeEnd = ByteString.CopyFrom(range.End.Span),
-                PermType = Readwrite,
-            }),
+            .. alarms.Select(prefix => PermissionFor(prefix, Read)),
+            .. missing.Select(prefix => PermissionFor(prefix, Readwrite)),
         ];
     }
 
     /// <summary>Returns the keys with a prefix.</summary>
     public static KeyRange RangeOf(string prefix) => KeyRange.Prefix(Encoding.UTF8.GetBytes(prefix));
+
+    private static Permission PermissionFor(string prefix, Permission.Types.Type type) => new()
+    {
+        Key = ByteString.CopyFromUtf8(prefix),
+        RangeEnd = ByteString.CopyFrom(RangeOf(prefix).End.Span),
+        PermType = type,
+    };
 
     // A role that allows all names of a kind, such as that of an operator, does not own any of them. Roles with the
     // same claimant share their names, as those of one service with two topic prefixes in one root do.

@@ -60,6 +60,8 @@ internal sealed record ServiceRights(string Service, string Root)
 
     private NameScope Scope => new(Root, TopicPrefix, Service);
 
+    private AlarmKeys Alarms => new(Root);
+
     /// <summary>Returns why these rights cannot be granted, as a sentence; null if they can.</summary>
     public string? FindMistake()
     {
@@ -131,13 +133,17 @@ internal sealed record ServiceRights(string Service, string Root)
             .. Keys.Append(Scope.CachePrefix).Select(prefix => $"/sampan/kv/{prefix}"),
 
             // Services share these on purpose, and choose their names at run time.
-            $"{Root}/alarms/", $"{Root}/quotas/", $"/sampan/kv/{Root}/quotas/", $"{Root}/locks/quota:",
+            $"{Root}/quotas/", $"/sampan/kv/{Root}/quotas/", $"{Root}/locks/quota:",
         ];
         return
         [
             ($"{Root}/services/", true, Read), ($"{Root}/disabled/", true, Read), ($"{Root}/restored", false, Read),
             (EarlierJobs.KeyIn(Root), false, Read),
             .. written.Select(prefix => (prefix, true, Readwrite)),
+
+            // A service chooses the names of its alarms at run time. Their texts can quote its data.
+            (Alarms.Items, true, Write),
+            .. names.SelectMany(name => name.AlarmsIn(Root)).Select(prefix => (prefix, true, Read)),
         ];
     }
 
@@ -178,6 +184,7 @@ internal sealed record ServiceRights(string Service, string Root)
             yield return ($"/sampan/messages/{topic}", false, Read);
             yield return ($"/sampan/messages/{topic}.{group}.", true, Readwrite);
             yield return ($"/sampan/topics/{topic}.{group}.", true, Write);
+            yield return (Alarms.ItemsOf(AlarmKeys.NameOf($"handlers.{topic}.{group}")), true, Read);
             yield return ($"/sampan/consumers/{group}", false, Write);
             yield return ($"/sampan/environments/{group}/", true, Readwrite);
             yield return ($"/sampan/skips/{group}/", true, Readwrite);

@@ -38,6 +38,13 @@ internal sealed record DeclaredName(string Kind, string Name)
         _ => $"{root}/locks/",
     };
 
+    /// <summary>
+    /// Returns the beginnings of the keys of alarms that the owner of this name must read. A scheduler limits the
+    /// number of its items. The other kinds only write theirs, which every service may do.
+    /// </summary>
+    public string[] AlarmsIn(string root) =>
+        Kind is Scheduler ? [new AlarmKeys(root).ItemsOf(AlarmKeys.NameOf($"jobs.{Name}"))] : [];
+
     /// <summary>Returns the beginnings of the keys of this name.</summary>
     public string[] PrefixesIn(string root)
     {

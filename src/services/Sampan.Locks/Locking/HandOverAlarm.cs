@@ -18,7 +18,8 @@ internal sealed class HandOverAlarm(EtcdConnection connection, string service, L
     /// <summary>Keeps the alarm raised until the task has ended. It does not throw the task's exception.</summary>
     public async Task RaiseUntilAsync(Task stopped, string text)
     {
-        await ChangeAsync(new EtcdTransaction().Put(_key, text, revision: 0, handle.Lease)).ConfigureAwait(false);
+        // The key has the fencing token, so no other instance writes it. A comparison would need the right to read.
+        await ChangeAsync(new EtcdTransaction().Overwrite(_key, text, handle.Lease)).ConfigureAwait(false);
         await stopped.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await ChangeAsync(new EtcdTransaction().Delete(EtcdRange.Key(_key))).ConfigureAwait(false);
     }
