@@ -4,6 +4,7 @@ using Sampan.Base;
 using Sampan.Claims;
 using Sampan.Earlier;
 using Sampan.Protocol.Auth;
+using Sampan.Queue.Delays;
 using static Sampan.Protocol.Auth.Permission.Types.Type;
 
 namespace Sampan.Server.Users;
@@ -182,13 +183,22 @@ internal sealed record ServiceRights(string Service, string Root)
         {
             var (topic, group) = (TopicPrefix + parts[0], TopicPrefix + (parts.ElementAtOrDefault(1) ?? Service));
             yield return ($"/sampan/messages/{topic}", false, Read);
-            yield return ($"/sampan/messages/{topic}.{group}.", true, Readwrite);
-            yield return ($"/sampan/topics/{topic}.{group}.", true, Write);
+
+            // Names can have dots, so a prefix would also cover other topics, and those of the group GROUP.eu.
+            foreach (var suffix in (string[])[DeadLetters.RetrySuffix, DeadLetters.Suffix])
+            {
+                yield return ($"/sampan/messages/{topic}.{group}{suffix}", false, Readwrite);
+                yield return ($"/sampan/topics/{topic}.{group}{suffix}", false, Write);
+            }
+
             yield return (Alarms.ItemsOf(AlarmKeys.NameOf($"handlers.{topic}.{group}")), true, Read);
             yield return ($"/sampan/consumers/{group}", false, Write);
             yield return ($"/sampan/environments/{group}/", true, Readwrite);
             yield return ($"/sampan/skips/{group}/", true, Readwrite);
-            yield return ($"{Root}/locks/handover.{group}.", true, Readwrite);
+
+            // A consumer deletes the first key to check its permission.
+            yield return ($"{Root}/locks/handover.{group}.", false, Readwrite);
+            yield return ($"{Root}/locks/handover.{group}.{topic}", true, Readwrite);
             yield return ($"/sampan/kv/{NameScope.Inbox}{topic}.{group}/", true, Readwrite);
             yield return ($"/sampan/kv/{NameScope.GroupRecordsOf(NameScope.Inbox, topic)}", true, Readwrite);
         }
