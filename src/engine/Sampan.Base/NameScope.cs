@@ -85,6 +85,13 @@ internal sealed record NameScope(string Root, string TopicPrefix, string? Servic
         return TopicPrefix + topic;
     }
 
+    /// <summary>
+    /// Returns the name of the default scheduler of a service or an application. Another root already separates it
+    /// from production, and a service there must keep its jobs when it adds the prefix that its topics require.
+    /// </summary>
+    public string SchedulerOf(string owner) =>
+        Root is DefaultRoot && TopicPrefix.Length > 0 ? $"{owner}.{TopicPrefix}" : owner;
+
     /// <summary>Returns the full name of a consumer group; null if there is neither a group nor a service.</summary>
     /// <param name="stated">The group that the application has stated, if any.</param>
     public string? GroupOf(string? stated) => (stated ?? Service) is { } group ? TopicPrefix + group : null;

@@ -101,9 +101,10 @@ public static class SampanJobStoreExtensions
             {
                 scheduler.InstanceName = name;
                 start.NamedBy = new SchedulerHost(
-                    provider.GetService<IHostEnvironment>()?.ApplicationName,
+                    InEnvironment(provider, provider.GetService<IHostEnvironment>()?.ApplicationName),
                     IsService: NameScopes.Of(provider).Service is not null,
-                    IsStartedByHost(quartz.Services, provider));
+                    IsStartedByHost(quartz.Services, provider),
+                    OwnerOf(provider));
             }
         });
     }
@@ -127,8 +128,13 @@ public static class SampanJobStoreExtensions
         });
     }
 
-    private static string? ApplicationOf(IServiceProvider provider) =>
+    private static string? ApplicationOf(IServiceProvider provider) => InEnvironment(provider, OwnerOf(provider));
+
+    private static string? OwnerOf(IServiceProvider provider) =>
         NameScopes.Of(provider).Service ?? provider.GetService<IHostEnvironment>()?.ApplicationName;
+
+    private static string? InEnvironment(IServiceProvider provider, string? owner) =>
+        string.IsNullOrEmpty(owner) ? owner : NameScopes.Of(provider).SchedulerOf(owner);
 
     private static void AddTenants(IQuartzBuilder quartz)
     {

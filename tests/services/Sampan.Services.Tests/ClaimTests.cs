@@ -68,6 +68,46 @@ public sealed class ClaimTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
+    public async Task An_environment_with_only_a_topic_prefix_has_its_own_scheduler()
+    {
+        await StartWithUsersAsync(("orders", ""), ("orders-staging", "--service=orders --topic-prefix=staging-"));
+
+        await using var production = await StartSchedulerAsync("orders");
+        await using var staging = await StartSchedulerAsync("orders-staging", "--SampanServices:TopicPrefix=staging-");
+
+        string[] keys = ["/sampan/jobs/orders/", "/sampan/jobs/orders.staging-/"];
+        Assert.Equal([keys[0]], await FindAllowedAsync("orders", keys));
+        Assert.Equal([keys[1]], await FindAllowedAsync("orders-staging", keys));
+        Assert.Equal("orders", await NextSchedulerAsync(production));
+        Assert.Equal("orders.staging-", await NextSchedulerAsync(staging));
+    }
+
+    [Fact]
+    public async Task A_service_with_its_own_root_keeps_its_scheduler_when_it_adds_a_topic_prefix()
+    {
+        await StartWithUsersAsync(("orders-staging", "--service=orders --root=/staging --topic-prefix=staging-"));
+
+        await using var staging = await StartSchedulerAsync(
+            "orders-staging", "--SampanServices:Root=/staging", "--SampanServices:TopicPrefix=staging-");
+
+        Assert.Equal("orders", await NextSchedulerAsync(staging));
+    }
+
+    [Fact]
+    public async Task A_service_with_a_topic_prefix_joins_its_instances_of_version_0_4()
+    {
+        _store = await new TestStore(_options).StartAsync();
+        await Store.PutAsync("/sampan/jobs/QuartzScheduler/nodes/7f", """{"instance":"a","application":"orders"}""");
+
+        await using var orders = await StartSchedulerAsync("orders", "--SampanServices:TopicPrefix=eu-");
+
+        await NextSchedulerAsync(orders);
+        var cluster = orders.Application.Services.GetRequiredService<EtcdConnection>();
+        var nodes = await cluster.ReadAsync(EtcdRange.Prefix("/sampan/jobs/QuartzScheduler/nodes/"), default);
+        Assert.Equal(2, nodes.All.Count);
+    }
+
+    [Fact]
     public async Task A_file_states_a_second_environment_whose_service_claims_its_names()
     {
         await StartWithUsersAsync(
@@ -296,6 +336,20 @@ public sealed class ClaimTests : IAsyncLifetime, IDisposable
             quartz.UseSampanStore().ScheduleJob<ProbeJob>(trigger => trigger.WithIdentity("report")
                 .StartAt(TimeProvider.System.GetUtcNow().AddYears(name is null ? 0 : 1)));
         });
+
+    private static async Task<string> NextSchedulerAsync(ServiceProgram program) =>
+        (await program.Application.Services.GetRequiredService<Probe>().NextAsync()).Scheduler.SchedulerName;
+
+    private Task<ServiceProgram> StartSchedulerAsync(string user, params string[] settings) =>
+        ServiceProgram.StartAsync(
+            Address,
+            "orders",
+            (null, builder => AddScheduler(builder.Services)),
+            answer: null,
+            [
+                $"--SampanServices:UserName={user}", "--SampanServices:Password=pw", "--SampanServices:StartTimeout=2m",
+                .. settings,
+            ]);
 
     private async Task<IHost> StartAsync(string? user, Action<IServiceCollection> add)
     {

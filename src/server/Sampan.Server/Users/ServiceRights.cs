@@ -32,7 +32,7 @@ internal sealed record ServiceRights(string Service, string Root)
     /// <summary>The sagas that it runs, starts or signals.</summary>
     public IReadOnlyList<string> Sagas { get; init; } = [];
 
-    /// <summary>Its schedulers, apart from the one with its own name.</summary>
+    /// <summary>Its schedulers, apart from the default one.</summary>
     public IReadOnlyList<string> Schedulers { get; init; } = [];
 
     /// <summary>The beginnings of the names of its locks, apart from its own name.</summary>
@@ -122,7 +122,8 @@ internal sealed record ServiceRights(string Service, string Root)
         DeclaredName[] names =
         [
             new(DeclaredName.Lock, Service),
-            .. Schedulers.Append(Service).Select(name => new DeclaredName(DeclaredName.Scheduler, name)),
+            new(DeclaredName.Scheduler, Scope.SchedulerOf(Service)),
+            .. Schedulers.Select(name => new DeclaredName(DeclaredName.Scheduler, name)),
             .. Sagas.Select(name => new DeclaredName(DeclaredName.Saga, name)),
         ];
         string[] written =

@@ -31,7 +31,12 @@ internal sealed class DefaultScheduler(EtcdConnection cluster, string service, Q
         {
             var own = await ReadSideAsync(_own, cancellation).ConfigureAwait(false);
             var earlier = await ReadSideAsync(_earlier, cancellation).ConfigureAwait(false);
-            var (ownUse, earlierUse) = await FindUsesAsync(own, earlier, cancellation).ConfigureAwait(false);
+            if (earlier is not null)
+            {
+                earlier = earlier with { Applications = earlier.Applications.ConvertAll(name => NameOf(name, host)) };
+            }
+
+            var (ownUse, earlierUse) = await FindUsesAsync(own, earlier, host, cancellation).ConfigureAwait(false);
             var other = earlier?.Applications.Append(earlier.Record?.Service)
                 .FirstOrDefault(name => name is not null && !IsService(name));
             var choice = Choose(ownUse, earlierUse, hasOther: other is not null);
@@ -155,7 +160,8 @@ internal sealed class DefaultScheduler(EtcdConnection cluster, string service, Q
         side.Applications.Count > 0
         || (await ReadAsync(paths, JobPaths.Jobs, cancellation).ConfigureAwait(false)).All<StoredJob>().Any();
 
-    private async Task<(Use Own, Use Earlier)> FindUsesAsync(Side? own, Side? earlier, CancellationToken cancellation)
+    private async Task<(Use Own, Use Earlier)> FindUsesAsync(
+        Side? own, Side? earlier, SchedulerHost host, CancellationToken cancellation)
     {
         var (ownUse, earlierUse) = (UseOf(own), UseOf(earlier));
         if (own?.Record?.Scheduler is EarlierName || IsService(earlier?.Record?.Service))
@@ -178,7 +184,7 @@ internal sealed class DefaultScheduler(EtcdConnection cluster, string service, Q
             earlierUse = Use.Jobs;
         }
 
-        if (earlierUse is Use.Denied && IsListed(await ReadSummaryAsync(cancellation).ConfigureAwait(false)))
+        if (earlierUse is Use.Denied && IsListed(await ReadSummaryAsync(cancellation).ConfigureAwait(false), host))
         {
             earlierUse = Use.Hidden;
         }
@@ -186,8 +192,13 @@ internal sealed class DefaultScheduler(EtcdConnection cluster, string service, Q
         return (ownUse, earlierUse);
     }
 
-    private bool IsListed(EarlierJobs? summary) => summary is not null
-        && (summary.Applications.Any(IsService) || summary.Classes.Any(name => json.FindType(name) is not null));
+    private bool IsListed(EarlierJobs? summary, SchedulerHost host) => summary is not null
+        && (summary.Applications.Any(name => IsService(NameOf(name, host)))
+            || summary.Classes.Any(name => json.FindType(name) is not null));
+
+    // An instance of 0.4 reports its service without the topic prefix.
+    private string? NameOf(string? application, SchedulerHost host) =>
+        string.Equals(application, host.Owner, StringComparison.Ordinal) ? service : application;
 
     private Task<EarlierJobs?> SummarizeEarlierAsync(Side? earlier, CancellationToken cancellation) =>
         earlier is null ? ReadSummaryAsync(cancellation) : EarlierJobs.SummarizeAsync(cluster, cancellation);
