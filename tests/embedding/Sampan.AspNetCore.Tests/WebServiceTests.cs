@@ -1,5 +1,6 @@
 using System.Diagnostics.Metrics;
 using System.Net;
+using Microsoft.AspNetCore.Authorization;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.Extensions.DependencyInjection;
@@ -91,6 +92,28 @@ public sealed class WebServiceTests : IDisposable
         await using var client = new SampanClient(host.Address);
         var failure = await Record.ExceptionAsync(async () => await client.Group(1).ReadStatusAsync());
         Assert.Equal(!isAnonymous, $"{failure}".Contains("needs RequireAuthorization", StringComparison.Ordinal));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_fallback_policy_decides_without_the_authorization_middleware(bool isAllowed)
+    {
+        await using var host = await StoreHost.StartAsync(
+            _folder,
+            services: services => KeyAuthentication.AddTo(services.AddAuthorization(all =>
+                all.FallbackPolicy = new AuthorizationPolicyBuilder().RequireAssertion(_ => isAllowed).Build())),
+            endpoints: app =>
+            {
+                // With this mark, WebApplication adds no middleware, like a host with a Startup class.
+                ((IApplicationBuilder)app).Properties["__AuthorizationMiddlewareSet"] = true;
+                app.MapSampan();
+            });
+        await using var client = new SampanClient(host.Address);
+
+        var failure = await Record.ExceptionAsync(async () => await client.Group(1).ReadStatusAsync());
+
+        Assert.Equal(isAllowed ? null : true, failure?.Message.Contains("refuses this caller"));
     }
 
     private static void MapKeys(WebApplication app)

@@ -23,11 +23,16 @@ internal sealed class AccessCheck(IServiceProvider services)
     {
         // gRPC also adds endpoints for unknown services.
         var path = (endpoint as RouteEndpointBuilder)?.RoutePattern.RawText;
-        if (path?.Contains("sampan.v1.", StringComparison.Ordinal) != true
-            || endpoint.Metadata.Any(
+        if (path?.Contains("sampan.v1.", StringComparison.Ordinal) != true)
+        {
+            return;
+        }
+
+        if (endpoint.Metadata.Any(
                 one => one is IAuthorizeData or AuthorizationPolicy or IAuthorizationRequirementData or IAllowAnonymous)
             || services.GetService<IOptions<AuthorizationOptions>>()?.Value.FallbackPolicy is not null)
         {
+            EndpointAuthorization.Enforce(endpoint);
             return;
         }
 

@@ -30,6 +30,8 @@ internal static class AccessDecision
                     + $"RequireAuthorization on the result of {method} or on its route group. If the network or your "
                     + "own middleware protects the endpoint, call AllowAnonymous instead.");
             }
+
+            EndpointAuthorization.Enforce(endpoint);
         });
         return endpoints;
     }

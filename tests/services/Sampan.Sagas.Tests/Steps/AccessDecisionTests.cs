@@ -1,7 +1,13 @@
 using System.Data.Common;
+using System.Net;
 using Microsoft.AspNetCore.Authorization;
 using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.DataProtection;
+using Microsoft.AspNetCore.Hosting;
+using Microsoft.AspNetCore.Hosting.Server;
+using Microsoft.AspNetCore.Hosting.Server.Features;
 using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.Routing;
 using Microsoft.Data.Sqlite;
 using Microsoft.Extensions.DependencyInjection;
@@ -63,6 +69,37 @@ public sealed class AccessDecisionTests
         await application.StopAsync();
     }
 
+    [Theory]
+    [InlineData(Step, "none")]
+    [InlineData(Dtm, "none")]
+    [InlineData(Tenant, "none")]
+    [InlineData(Tenant, "before routing")]
+    [InlineData(Tenant, "after routing")]
+    public async Task A_fallback_policy_decides_wherever_the_authorization_middleware_is(string method, string place)
+    {
+        var checks = 0;
+        using var host = BuildWithStartup(method, place, request =>
+        {
+            checks++;
+            return request.Request.Headers.ContainsKey("x-key");
+        });
+        await host.StartAsync();
+        var addresses = host.Services.GetRequiredService<IServer>().Features
+            .GetRequiredFeature<IServerAddressesFeature>().Addresses;
+        using var client = new HttpClient { BaseAddress = new Uri(addresses.Single()) };
+        var path = method is Dtm ? "/api/dtmsvr/unknown" : "/withdraw";
+
+        using var stranger = await client.PostAsync(path, content: null);
+        client.DefaultRequestHeaders.Add("x-key", "open");
+        using var caller = await client.PostAsync(path, content: null);
+
+        Assert.Equal(HttpStatusCode.Unauthorized, stranger.StatusCode);
+        Assert.NotEqual(HttpStatusCode.Unauthorized, caller.StatusCode);
+        Assert.True(method is not Tenant || caller.IsSuccessStatusCode);
+        Assert.True(place is "before routing" || checks == 2, $"The policy ran {checks} times for two requests.");
+        await host.StopAsync();
+    }
+
     [Fact]
     public async Task A_worker_with_tenants_needs_no_endpoints()
     {
@@ -106,6 +143,33 @@ public sealed class AccessDecisionTests
         };
         return application;
     }
+
+    // Unlike WebApplication, this host adds no middleware by itself.
+    private static IHost BuildWithStartup(string method, string place, Func<HttpContext, bool> allows) =>
+        new HostBuilder().ConfigureWebHost(web => web.UseKestrel().UseUrls("http://127.0.0.1:0")
+            .ConfigureServices(services =>
+            {
+                AddServices(services.AddRouting(), method);
+                services.AddAuthentication().AddBearerToken();
+                services.AddDataProtection().UseEphemeralDataProtectionProvider();
+                services.AddAuthorization(options => options.FallbackPolicy = new AuthorizationPolicyBuilder()
+                    .RequireAssertion(check => check.Resource is HttpContext request && allows(request)).Build());
+            })
+            .Configure(app =>
+            {
+                _ = place switch
+                {
+                    "before routing" => app.UseAuthorization().UseRouting(),
+                    "after routing" => app.UseRouting().UseAuthorization(),
+                    _ => app.UseRouting(),
+                };
+                app.UseEndpoints(endpoints => _ = method switch
+                {
+                    Step => endpoints.MapStep<Transfer, Withdraw>("/withdraw"),
+                    Tenant => endpoints.MapPost("/withdraw", () => "done").WithSagaTenant(),
+                    _ => endpoints.MapDtm(),
+                });
+            })).Build();
 
     private static void AddServices(IServiceCollection services, string method)
     {
