@@ -4,6 +4,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
+using Sampan.Connections;
 using Sampan.Messaging;
 using Sampan.Outbox;
 using Sampan.Records;
@@ -56,6 +57,7 @@ public static class SampanMessageExtensions
         {
             Handler = typeof(THandler),
         };
+        RunningWork.AddTo(services);
         services.AddMessageSender().AddStallAlarms().AddHostedService(provider => new GroupClaim(
             ClientOf(provider),
             TransactionServices.ClusterOf(provider),
@@ -164,7 +166,9 @@ public static class SampanMessageExtensions
         var group = new HandlerGroup(provider, ClientOf(provider).Json, settings);
         handlers.ForEach(handler => group.Add(handler.Call));
         var cluster = TransactionServices.ClusterOf(provider);
-        return new TopicConsumer(ClientOf(provider), cluster, settings, group.CallAsync);
+        var consumer = new TopicConsumer(ClientOf(provider), cluster, settings, group.CallAsync);
+        provider.GetRequiredService<RunningWork>().Add(consumer.StopAsync);
+        return consumer;
 
         bool IsUnnamed(Handler one) => !one.Settings.IsRaw && !MessageTypes.IsAnyJson(one.Type)
             && !MessageTypes.IsNamed(one.Type, ClientOf(provider).Json);

@@ -64,6 +64,7 @@ public static class SampanJobStoreExtensions
                 provider => new JobAlarms(Require<EtcdConnection>(provider), start, LoggerOf(provider)));
         }
 
+        RunningWork.AddTo(quartz.Services);
         AddTenants(quartz);
         DeclareName(quartz, start);
         return quartz.UseJobStore(provider =>
@@ -75,9 +76,20 @@ public static class SampanJobStoreExtensions
                 options,
                 services);
             check.Observe(store);
+            if (LetsJobsFinish(provider, quartz.SchedulerName))
+            {
+                provider.GetRequiredService<RunningWork>().Add(store.DrainAsync);
+            }
+
             return new TenantJobStore(store, services);
         });
     }
+
+    // Only Quartz's own shutdown interrupts jobs, and a job may run until it is interrupted.
+    private static bool LetsJobsFinish(IServiceProvider provider, string? name) =>
+        provider.GetRequiredService<IOptionsMonitor<QuartzHostedServiceOptions>>().Get(name).WaitForJobsToComplete
+        && provider.GetRequiredService<IOptionsMonitor<QuartzSchedulerOptions>>().Get(name).ShutdownJobInterruption
+            is ShutdownJobInterruption.Never or ShutdownJobInterruption.WhenNotWaitingForJobs;
 
     // Options are configured in the order of their registrations, so every setting of the application follows this one.
     private static void SetDefault<T>(IQuartzBuilder quartz, Action<T> configure)

@@ -138,12 +138,16 @@ internal sealed partial class EtcdJobStore : IJobStore, IDisposable
     /// <inheritdoc/>
     public ValueTask SchedulerResumed(CancellationToken cancellationToken = default) => SetActive(true);
 
+    /// <inheritdoc cref="JobNode.DrainAsync"/>
+    public Task DrainAsync(CancellationToken cancellation) => _node.DrainAsync(cancellation);
+
     /// <summary>
     /// Lets other nodes take over the triggers at once. If jobs still run here, the node remains until the session of
     /// the process ends: then other nodes recover them.
     /// </summary>
     public async ValueTask Shutdown(CancellationToken cancellationToken = default)
     {
+        _running.EndWaits();
         await _stop.CancelAsync().ConfigureAwait(false);
         await _loops.DisposeAsync().ConfigureAwait(false);
         _wakeUp.Dispose();

@@ -28,6 +28,7 @@ internal sealed class JobNode(
     private long _lostLease;
     private bool _isStarted;
     private bool _isAllowed;
+    private bool _isDraining;
     private string? _failure;
 
     /// <summary>What this node declares.</summary>
@@ -65,8 +66,8 @@ internal sealed class JobNode(
         }
     }
 
-    // Jobs start here if both are true. Call it with the lock.
-    private bool IsActive => _isStarted && _isAllowed;
+    // Whether jobs start here. Call it with the lock.
+    private bool IsActive => _isStarted && _isAllowed && !_isDraining;
 
     /// <summary>Sets whether the scheduler of this process runs. In standby, other nodes start its jobs.</summary>
     public void SetStarted(bool isStarted)
@@ -77,6 +78,21 @@ internal sealed class JobNode(
         }
 
         _work.Set();
+    }
+
+    /// <summary>
+    /// Leaves all further jobs to other nodes, and waits for the running ones. They can still use the scheduler, which
+    /// refuses all calls during its own shutdown.
+    /// </summary>
+    public async Task DrainAsync(CancellationToken cancellation)
+    {
+        lock (_gate)
+        {
+            _isDraining = true;
+        }
+
+        _work.Set();
+        await running.WhenIdleAsync().WaitAsync(cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
     /// <summary>

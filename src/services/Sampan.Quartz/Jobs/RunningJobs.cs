@@ -5,12 +5,29 @@ namespace Sampan.Jobs;
 /// <summary>The jobs that run in this process.</summary>
 internal sealed class RunningJobs
 {
+    private readonly TaskCompletionSource _idle = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
     // Guards the fields below.
     private readonly Lock _gate = new();
     private readonly Dictionary<string, long> _leases = new(StringComparer.Ordinal);
     private readonly Dictionary<string, PlannedFiring> _jobs = new(StringComparer.Ordinal);
     private readonly HashSet<string> _interrupted = new(StringComparer.Ordinal);
     private int _starting;
+    private bool _isAwaited;
+
+    /// <summary>Completes when no job runs or is about to start. Call it after the node has become inactive.</summary>
+    public Task WhenIdleAsync()
+    {
+        lock (_gate)
+        {
+            _isAwaited = true;
+            NoticeIdle();
+            return _idle.Task;
+        }
+    }
+
+    /// <summary>Ends all waits of <see cref="WhenIdleAsync"/>, because the scheduler has given up its jobs.</summary>
+    public void EndWaits() => _idle.TrySetResult();
 
     /// <summary>Call it before a transaction that records firings.</summary>
     public void BeginStart()
@@ -32,6 +49,8 @@ internal sealed class RunningJobs
                 _leases[firing.Document.Id] = firing.Document.NodeLease;
                 _jobs[firing.Document.Id] = firing;
             }
+
+            NoticeIdle();
         }
     }
 
@@ -43,6 +62,7 @@ internal sealed class RunningJobs
             _leases.Remove(id);
             _jobs.Remove(id);
             _interrupted.Remove(id);
+            NoticeIdle();
         }
     }
 
@@ -110,6 +130,15 @@ internal sealed class RunningJobs
             {
                 _interrupted.Remove(id);
             }
+        }
+    }
+
+    // Call it with the lock.
+    private void NoticeIdle()
+    {
+        if (_isAwaited && _starting == 0 && _jobs.Count == 0)
+        {
+            _idle.TrySetResult();
         }
     }
 }

@@ -9,7 +9,7 @@ namespace Sampan.Limits;
 
 /// <summary>Runs the limiters of a program, and gives them new rules when the configuration changes.</summary>
 internal sealed class QuotaService(QuotaSet quotas, IConfiguration section, TimeProvider time, ILogger logger)
-    : BackgroundService
+    : BackgroundService, IHostedLifecycleService
 {
     // As long as a program waits for its configuration. After it, the program starts without shares.
     private static readonly TimeSpan _startTimeout = TimeSpan.FromSeconds(5);
@@ -48,6 +48,21 @@ internal sealed class QuotaService(QuotaSet quotas, IConfiguration section, Time
         await ready.WaitAsync(_startTimeout, time, cancellationToken)
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
+
+    /// <inheritdoc/>
+    public Task StartingAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+    /// <inheritdoc/>
+    public Task StartedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+    /// <inheritdoc/>
+    public Task StoppingAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+    /// <summary>Does nothing, because services that stop later, such as sagas, still need their permits.</summary>
+    public override Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+    /// <summary>Leaves the quotas.</summary>
+    public Task StoppedAsync(CancellationToken cancellationToken) => base.StopAsync(cancellationToken);
 
     /// <inheritdoc/>
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
