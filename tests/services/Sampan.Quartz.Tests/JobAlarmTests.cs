@@ -57,6 +57,51 @@ public sealed class JobAlarmTests(SharedStores stores)
         Assert.EndsWith("order-17", Assert.Single(causes.All.Keys), StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("failed")]
+    [InlineData("lost")]
+    public async Task Only_a_success_with_the_same_data_ends_the_alarm(string name)
+    {
+        var cluster = await stores.GetAsync(ServerKind.Sampan);
+        await using var program = await JobProgram.CreateAsync(
+            cluster.Addresses[0].ToString(), name, quartz => quartz.UseDefaultThreadPool(1));
+        var connection = program.Services.GetRequiredService<EtcdConnection>();
+        var job = JobBuilder.Create<ProbeJob>().WithIdentity("bill").StoreDurably().Build();
+        await program.Scheduler.AddJob(job);
+        await program.StartAsync();
+        if (name is "lost")
+        {
+            await program.Scheduler.ScheduleJob(TriggerBuilder.Create().WithIdentity("monthly").ForJob(job)
+                .UsingJobData(DataOf("ann")).StartAt(TimeProvider.System.GetUtcNow().AddDays(1)).Build());
+            await cluster.PutAsync($"/sampan/jobs/{name}/firings/DEFAULT/bill/7f-1", LostRunTests.Firing);
+        }
+        else
+        {
+            program.Probe.Work = (_, _) => throw new InvalidOperationException("no paper");
+            await program.Scheduler.TriggerJob(job.Key, DataOf("ann"));
+        }
+
+        await Poll.UntilAsync(async () => await CountAsync() == 1);
+        program.Probe.Work = (_, _) => Task.CompletedTask;
+        program.Probe.Take();
+
+        // With one thread, the second run begins after the listeners of the first one have returned.
+        for (var run = 0; run < 2; run++)
+        {
+            await program.Scheduler.TriggerJob(job.Key, DataOf("bob"));
+            await program.Probe.NextAsync();
+        }
+
+        Assert.Equal(1, await CountAsync());
+        await program.Scheduler.TriggerJob(job.Key, DataOf("ann"));
+        await Poll.UntilAsync(async () => await CountAsync() == 0);
+
+        static JobDataMap DataOf(string customer) => new() { ["customer"] = customer, ["month"] = 7 };
+
+        async Task<int> CountAsync() =>
+            (await connection.ReadAsync(EtcdRange.Prefix($"/sampan/alarms/jobs.{name}/"), default)).All.Count;
+    }
+
     private sealed class Payment : IJob<int>
     {
         public ValueTask Execute(

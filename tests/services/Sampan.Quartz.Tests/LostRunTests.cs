@@ -64,7 +64,7 @@ public sealed class LostRunTests(SharedStores stores)
             connection.ReadAsync(EtcdRange.Prefix($"/sampan/alarms/jobs.{name}/"), default);
     }
 
-    private static string Firing => """
+    internal static string Firing => """
         {"trigger":{"name":"monthly","group":"DEFAULT"},"instance":"host1","session":"7f","number":1,
         "fired":"2026-01-01T06:00:00+00:00"}
         """;

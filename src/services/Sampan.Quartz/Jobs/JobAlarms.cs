@@ -1,3 +1,6 @@
+using System.Globalization;
+using System.Security.Cryptography;
+using System.Text;
 using Grpc.Core;
 using Microsoft.Extensions.Logging;
 using Quartz;
@@ -30,7 +33,8 @@ internal sealed class JobAlarms(EtcdConnection cluster, SchedulerStart start, IL
         var job = ItemOf(
             context.JobDetail.Key,
             TenantStamps.Read(context.Trigger, context.JobDetail),
-            (context.RecoveringTriggerKey ?? context.Trigger.Key).Name);
+            (context.RecoveringTriggerKey ?? context.Trigger.Key).Name,
+            context.Trigger.JobDataMap);
         try
         {
             if (jobException is not null)
@@ -62,14 +66,15 @@ internal sealed class JobAlarms(EtcdConnection cluster, SchedulerStart start, IL
     /// <param name="paths">The keys of the scheduler.</param>
     /// <param name="firing">The run.</param>
     /// <param name="trigger">The name of the trigger that first started the run.</param>
+    /// <param name="data">The data of its trigger.</param>
     /// <param name="cancellation">Ends the wait.</param>
     /// <exception cref="EtcdException">The cluster did not answer.</exception>
     public async Task<bool> TryRaiseLostAsync(
-        JobPaths paths, StoredFiring firing, string trigger, CancellationToken cancellation)
+        JobPaths paths, StoredFiring firing, string trigger, JobDataMap data, CancellationToken cancellation)
     {
         var name = NameOf(paths.Scheduler);
         var given = new JobKey(TenantStamps.GivenName(firing.JobKey.Name, firing.Tenant), firing.JobKey.Group);
-        var job = ItemOf(given, firing.Tenant, trigger);
+        var job = ItemOf(given, firing.Tenant, trigger, data);
         var text = $"The job {job} was not completed, because {firing.Instance} stopped or lost its connection.";
         try
         {
@@ -112,13 +117,40 @@ internal sealed class JobAlarms(EtcdConnection cluster, SchedulerStart start, IL
     // Names of schedulers can have characters that names of alarms cannot.
     private static string NameOf(string scheduler) => AlarmKeys.NameOf($"jobs.{scheduler}");
 
-    private static string ItemOf(JobKey job, Tenant? tenant, string trigger)
+    private static string ItemOf(JobKey job, Tenant? tenant, string trigger, JobDataMap data)
     {
         var item = tenant is { IsUser: false } ? $"{job}{TenantStamps.SuffixOf(tenant)}" : $"{job}";
 
         // Quartz runs all inputs of a class as one job. The success of one input does not repair another.
-        return job.Group is SchedulerConstants.ScheduledJobGroup ? $"{item} {trigger}" : item;
+        if (job.Group is SchedulerConstants.ScheduledJobGroup)
+        {
+            return $"{item} {trigger}";
+        }
+
+        return FindHash(data) is { } hash ? $"{item} (data {hash})" : item;
     }
+
+    // Returns null if the application has given no data. Data can be long or secret, so an item has only its hash.
+    private static string? FindHash(JobDataMap data)
+    {
+        var text = string.Join('\0', data.Where(entry => IsInput(entry.Key))
+            .OrderBy(entry => entry.Key, StringComparer.Ordinal).Select(entry => $"{entry.Key}={TextOf(entry)}"));
+        return text.Length == 0 ? null : Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(text)), 0, 6);
+    }
+
+    // The other entries of Quartz and Sampan, such as the trace, differ between two runs with the same input.
+    private static bool IsInput(string entry) => entry switch
+    {
+        SchedulerConstants.JobInput => true,
+        TenantStamps.TenantEntry or TenantStamps.BaggageEntry => false,
+        _ => !entry.StartsWith("QRTZ_", StringComparison.Ordinal),
+    };
+
+    // An operator can give only text, so the number 7 counts as the text "7".
+    private static string? TextOf(KeyValuePair<string, object?> entry) =>
+        entry.Value is IEnumerable<KeyValuePair<string, string>> pairs
+            ? string.Join('\0', pairs.OrderBy(pair => pair.Key, StringComparer.Ordinal))
+            : Convert.ToString(entry.Value, CultureInfo.InvariantCulture);
 
     private async Task<(string Key, long Revision)> FindItemAsync(
         string name, string job, CancellationToken cancellation)

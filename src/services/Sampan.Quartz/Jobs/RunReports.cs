@@ -37,17 +37,31 @@ internal sealed class RunReports(JobDatabase jobs, JobHistory history, JobAlarms
 
     /// <summary>Raises the alarm for a lost run. Returns false if another node was faster.</summary>
     /// <exception cref="EtcdException">The cluster did not answer.</exception>
-    public async Task<bool> TryRaiseLostAsync(StoredFiring firing, CancellationToken cancellation) => alarms is null
-        || await alarms.TryRaiseLostAsync(jobs.Paths, firing, FirstTriggerOf(firing), cancellation)
-            .ConfigureAwait(false);
-
-    // A run that repeats a lost one has a trigger of its own.
-    private string FirstTriggerOf(StoredFiring firing)
+    public async Task<bool> TryRaiseLostAsync(StoredFiring firing, CancellationToken cancellation)
     {
-        var isRepeated = firing.TriggerKey.Group is SchedulerConstants.DefaultRecoveryGroup;
-        var data = isRepeated ? jobs.Read(tables => tables.Find(firing.TriggerKey))?.OpenData(jobs.Json) : null;
-        return data?.Text(SchedulerConstants.FailedJobOriginalTriggerName)
+        if (alarms is null)
+        {
+            return true;
+        }
+
+        // A run that repeats a lost one has a trigger of its own.
+        var data = ReadData(firing);
+        var trigger = data.Text(SchedulerConstants.FailedJobOriginalTriggerName)
             ?? TenantStamps.GivenName(firing.TriggerKey.Name, firing.Tenant);
+        return await alarms.TryRaiseLostAsync(jobs.Paths, firing, trigger, data, cancellation).ConfigureAwait(false);
+    }
+
+    private JobDataMap ReadData(StoredFiring firing)
+    {
+        try
+        {
+            return jobs.Read(tables => tables.Find(firing.TriggerKey))?.OpenData(jobs.Json) ?? [];
+        }
+        catch (JobPersistenceException)
+        {
+            // Data that this version of the application cannot read must not block the recovery.
+            return [];
+        }
     }
 
     private void Count(JobRun run) => _failures.Add(
