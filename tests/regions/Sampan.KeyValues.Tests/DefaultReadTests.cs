@@ -3,6 +3,7 @@ using Sampan.KeyValues.Tests.Fixture;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Ranges;
 using Sampan.Regions.Machine.Transactions;
+using Sampan.Testing;
 using static Sampan.KeyWrite;
 
 namespace Sampan.KeyValues.Tests;
@@ -64,6 +65,55 @@ public sealed class DefaultReadTests
         Assert.Equal([.. keys, null, keys[1]], found.Select(one => one?.Key));
         Assert.Equal(100 * (keys.Length + 1), found.OfType<KeyValue>().Sum(one => Limits.ParseNumber(one.Value)));
         Assert.DoesNotContain(Three.Regions.Deadlines, region => region.Rows.ViewTicks > 0);
+    }
+
+    [Fact]
+    public async Task Large_gets_of_many_clients_leave_the_snapshot_of_a_scan_alone()
+    {
+        await using var scan = Store.ScanAsync("a").GetAsyncEnumerator();
+        var keys = await FillAsync("a", 1100);
+        Assert.True(await scan.MoveNextAsync());
+
+        var gets = Task.WhenAll(Enumerable.Range(0, 70)
+            .Select(_ => Three.NewStore(Three.Time, TimeSpan.FromMilliseconds(1)).GetAsync(keys)));
+        while (!gets.IsCompleted)
+        {
+            Three.Step(1);
+        }
+
+        var count = 1;
+        for (; await scan.MoveNextAsync(); count++)
+        {
+            Assert.Equal(keys[count], scan.Current.Key);
+        }
+
+        Assert.Equal(keys.Length, count);
+        Assert.All(await gets, found => Assert.DoesNotContain(null, found));
+    }
+
+    [Theory]
+    [InlineData(1, 150)]
+    [InlineData(7, 1200)]
+    public async Task Large_gets_read_neighbors_together_and_few_keys_at_once(int distance, int requestsEachMax)
+    {
+        const int Gets = 40;
+        var time = new ManualTime();
+        var distant = Three.NewStore(time, TimeSpan.FromMilliseconds(1));
+        var stored = await FillAsync("a", 1100 * distance);
+        Bytes[] keys = [.. stored.Where((_, position) => position % distance == 0).Reverse(), "a10000"];
+        Three.Regions.Requests = 0;
+
+        var gets = Task.WhenAll(Enumerable.Range(0, Gets).Select(_ => distant.GetAsync(keys)));
+        while (!gets.IsCompleted)
+        {
+            var before = Three.Regions.Requests;
+            time.Advance(TimeSpan.FromMilliseconds(1));
+            Three.Regions.RunPosted();
+            Assert.InRange(Three.Regions.Requests - before, 0, 1000);
+        }
+
+        Assert.All(await gets, found => Assert.Equal([.. keys[..^1], null], found.Select(one => one?.Key)));
+        Assert.InRange(Three.Regions.Requests, 1, Gets * requestsEachMax);
     }
 
     [Fact]

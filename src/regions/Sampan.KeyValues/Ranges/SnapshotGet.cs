@@ -1,6 +1,7 @@
 using Sampan.Base;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Regions.Machine.Format;
+using Sampan.Regions.Machine.Ranges;
 using Sampan.Regions.Machine.State;
 using Sampan.Regions.Machine.Writes;
 using Sampan.Transactions;
@@ -11,14 +12,11 @@ namespace Sampan.Ranges;
 internal sealed class SnapshotGet(
     WriteCoordinator coordinator, IReadOnlyList<Bytes> keys, CancellationToken cancellation)
 {
-    // Each range needs one of a region's views, whose number is limited.
-    private const int RangesMax = 16;
-
     /// <summary>Returns the keys in their order; null for each that is absent.</summary>
     public async Task<IReadOnlyList<KeyValue?>> ReadAsync()
     {
         var found = await TryReadAtOnceAsync().ConfigureAwait(false)
-            ?? await new SnapshotScan(coordinator).GetAsync(Enclose(keys), keys, cancellation).ConfigureAwait(false);
+            ?? await ReadViewsAsync().ConfigureAwait(false);
         return [.. found.Select((one, position) => one.Revision > 0 ? KeyValue.Of(keys[position], one) : null)];
     }
 
@@ -32,7 +30,7 @@ internal sealed class SnapshotGet(
         sorted.Sort(static (one, other) => one.Span.SequenceCompareTo(other.Span));
         var ends = Enumerable.Range(1, sorted.Count - 1)
             .OrderBy(position => sorted[position].Span.CommonPrefixLength(sorted[position - 1].Span))
-            .Take(RangesMax - 1)
+            .Take(RangeViews.RangesOfGetMax - 1)
             .Append(sorted.Count)
             .Order()
             .ToList();
@@ -41,6 +39,21 @@ internal sealed class SnapshotGet(
             .. ends.Prepend(0).Zip(ends, (first, end) =>
                 KeyRange.Between(sorted[first].ToArray(), KeyRange.Of(sorted[end - 1].Span).End)),
         ];
+    }
+
+    private async Task<IReadOnlyList<FoundKey>> ReadViewsAsync()
+    {
+        var permit = await coordinator.Permits.BeginGetAsync().ConfigureAwait(false);
+        try
+        {
+            cancellation.ThrowIfCancellationRequested();
+            return await new SnapshotScan(coordinator).GetAsync(Enclose(keys), keys, cancellation)
+                .ConfigureAwait(false);
+        }
+        finally
+        {
+            coordinator.Permits.End(permit, widens: false);
+        }
     }
 
     // Returns null if the keys or their values are above the limits of one request.

@@ -19,6 +19,9 @@ namespace Sampan.Ranges;
 /// </summary>
 internal sealed class SnapshotScan(WriteCoordinator coordinator)
 {
+    // A get reads runs of sorted keys. Each run has one request at a time, and a member admits only so many.
+    private const int RunKeys = 16, RunsAtOnce = 32;
+
     private static readonly TimeSpan _renewalInterval = new(RangeViews.LifeTicks / 5);
 
     private readonly UInt128 _id = coordinator.NextId();
@@ -87,15 +90,21 @@ internal sealed class SnapshotScan(WriteCoordinator coordinator)
         await FreezeAsync(ranges, cancellation).ConfigureAwait(false);
         try
         {
-            var found = new List<FoundKey>(keys.Count);
-            foreach (var part in keys.Chunk(RegionLimits.KeysMax))
+            var sorted = keys.Distinct().ToList();
+            sorted.Sort(static (one, other) => one.Span.SequenceCompareTo(other.Span));
+            var runs = sorted.GroupBy(IndexOfView).SelectMany(view => view.Chunk(RunKeys));
+            var found = new Dictionary<Bytes, FoundKey>(sorted.Count);
+            foreach (var part in runs.Chunk(RunsAtOnce))
             {
                 KeepViews();
-                found.AddRange(
-                    await Task.WhenAll(part.Select(key => GetAsync(key, cancellation))).ConfigureAwait(false));
+                var read = await Task.WhenAll(part.Select(run => GetAsync(run, cancellation))).ConfigureAwait(false);
+                foreach (var one in read.SelectMany(run => run))
+                {
+                    found[new Bytes(one.Key)] = one;
+                }
             }
 
-            return found;
+            return [.. keys.Select(found.GetValueOrDefault)];
         }
         finally
         {
@@ -103,12 +112,29 @@ internal sealed class SnapshotScan(WriteCoordinator coordinator)
         }
     }
 
-    private async Task<FoundKey> GetAsync(Bytes key, CancellationToken cancellation)
+    private int IndexOfView(Bytes key) => _views.FindIndex(view => view.Keys.Contains(key.Span));
+
+    // Returns those of some sorted keys of one view that exist. A page answers for all keys before its end, so one page
+    // serves keys that are neighbors. The pages shrink if other keys lie between them.
+    private async Task<List<FoundKey>> GetAsync(Bytes[] run, CancellationToken cancellation)
     {
-        var region = _views.Find(view => view.Keys.Contains(key.Span)).Region;
-        var scan = new KeyScan(KeyRange.Of(key.Span), RegionQueryKind.Scan);
-        var page = await ReadPageAsync(region, scan, keysMax: 1, cancellation).ConfigureAwait(false);
-        return page.Found is [var found] ? found : default;
+        var region = _views[IndexOfView(run[0])].Region;
+        var end = KeyRange.Of(run[^1].Span).End;
+        var found = new List<FoundKey>();
+        var keysMax = run.Length;
+        for (var first = 0; first < run.Length;)
+        {
+            var rest = new KeyScan(KeyRange.Between(run[first].Memory, end), RegionQueryKind.Scan);
+            var page = await ReadPageAsync(region, rest, keysMax, cancellation).ConfigureAwait(false);
+            found.AddRange(page.Found.Where(one => run.Contains(new Bytes(one.Key))));
+            var served = run.Skip(first)
+                .Count(key => page.Next is not { } next || key.Span.SequenceCompareTo(next.Span) < 0);
+            Invariant.Holds(served > 0);
+            first += served;
+            keysMax = served;
+        }
+
+        return found;
     }
 
     private void KeepViews()

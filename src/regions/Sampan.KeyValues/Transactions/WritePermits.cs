@@ -12,6 +12,9 @@ internal sealed class WritePermits(IRegionDirectory directory, TimeProvider time
 {
     private const int WidthMax = 512;
 
+    // A get with views has up to 32 reads in progress, and a region keeps only so many snapshots.
+    private const int GetsMax = 16;
+
     // Each addition that succeeds makes room for so many more, until the key refuses one again.
     private const int Growth = 3;
 
@@ -22,6 +25,7 @@ internal sealed class WritePermits(IRegionDirectory directory, TimeProvider time
     private readonly Lock _gate = new();
     private readonly Dictionary<Bytes, Line> _byKey = [];
     private readonly Line _all = new(key: null) { Width = WidthMax };
+    private readonly Line _gets = new(key: null) { Width = GetsMax };
 
     /// <summary>Returns the first of these keys for which writes need permits; null if there is none.</summary>
     public Bytes? FindBusy(IEnumerable<Bytes> keys)
@@ -38,16 +42,16 @@ internal sealed class WritePermits(IRegionDirectory directory, TimeProvider time
         lock (_gate)
         {
             var line = key is not { } some ? _all : _byKey.GetValueOrDefault(some) ?? (_byKey[some] = new(some));
-            if (line.Running < line.Width && line.Waiting.Count == 0)
-            {
-                line.Running++;
-                return new(new Permit(line, line.Period));
-            }
+            return EnterAsync(line, startTicks);
+        }
+    }
 
-            var waiter = new Waiter();
-            line.Waiting.Enqueue(waiter, startTicks);
-            line.Timer ??= time.CreateTimer(_ => EndPeriod(line), state: null, _permitMax, _permitMax);
-            return new(waiter.Task);
+    /// <summary>The same for a get that freezes views, which is a write too.</summary>
+    public ValueTask<Permit> BeginGetAsync()
+    {
+        lock (_gate)
+        {
+            return EnterAsync(_gets, time.GetTimestamp());
         }
     }
 
@@ -74,6 +78,21 @@ internal sealed class WritePermits(IRegionDirectory directory, TimeProvider time
             line.Width = Math.Min(line.Width + (widens ? Growth : 0), WidthMax);
             Admit(line);
         }
+    }
+
+    // The caller holds the lock.
+    private ValueTask<Permit> EnterAsync(Line line, long startTicks)
+    {
+        if (line.Running < line.Width && line.Waiting.Count == 0)
+        {
+            line.Running++;
+            return new(new Permit(line, line.Period));
+        }
+
+        var waiter = new Waiter();
+        line.Waiting.Enqueue(waiter, startTicks);
+        line.Timer ??= time.CreateTimer(_ => EndPeriod(line), state: null, _permitMax, _permitMax);
+        return new(waiter.Task);
     }
 
     private void EndPeriod(Line line)
@@ -113,7 +132,7 @@ internal sealed class WritePermits(IRegionDirectory directory, TimeProvider time
     /// <summary>The writes that need permits.</summary>
     internal sealed class Line(Bytes? key)
     {
-        /// <summary>Their key; null for all writes.</summary>
+        /// <summary>Their key; null for all writes, and for gets.</summary>
         public Bytes? Key => key;
 
         /// <summary>How many may run.</summary>

@@ -17,13 +17,22 @@ internal sealed class RangeViews(RegionKeys keys, IRegionStorage storage)
     /// <summary>How long a view is kept without a renewal.</summary>
     public const long LifeTicks = 5 * TimeSpan.TicksPerMinute;
 
-    private const int ViewsMax = 1024;
+    /// <summary>How many ranges a get of single keys freezes at most.</summary>
+    public const int RangesOfGetMax = 16;
+
+    // Snapshots are counted, so that a get displaces no more of them than a scan does.
+    private const int SnapshotsMax = 1024, ViewsMax = RangesOfGetMax * SnapshotsMax;
 
     // In the order of their renewals.
     private readonly List<Frozen> _views = [];
 
+    // Invariant: it has the number of views of each snapshot that has any.
+    private readonly Dictionary<UInt128, int> _counts = [];
+
     /// <summary>When the first view expires; 0 if there is none.</summary>
     public long EndTicks => _views.Count == 0 ? 0 : _views[0].EndTicks;
+
+    private bool IsOverfull => _counts.Count > SnapshotsMax || _views.Count > ViewsMax;
 
     /// <summary>Encodes the query for a page of a view. Without the view, the answer is <c>NotHere</c>.</summary>
     public static byte[] EncodeScan(UInt128 snapshot, in KeyRange range, RegionQueryKind kind, int keysMax)
@@ -48,6 +57,7 @@ internal sealed class RangeViews(RegionKeys keys, IRegionStorage storage)
     {
         Free(view => view.Snapshot == snapshot && view.Range.Overlaps(range));
         _views.Add(new Frozen(snapshot, storage.Freeze(), range.Copy(), timeTicks, timeTicks + LifeTicks));
+        _counts[snapshot] = _counts.GetValueOrDefault(snapshot) + 1;
     }
 
     /// <summary>Keeps the views of a snapshot longer.</summary>
@@ -66,9 +76,9 @@ internal sealed class RangeViews(RegionKeys keys, IRegionStorage storage)
     /// <summary>Frees the views that are not kept beyond this time.</summary>
     public void FreeUntil(long timeTicks)
     {
-        while (_views.Count > ViewsMax || (_views.Count > 0 && _views[0].EndTicks <= timeTicks))
+        while (IsOverfull || (_views.Count > 0 && _views[0].EndTicks <= timeTicks))
         {
-            _views[0].View.Dispose();
+            Close(_views[0]);
             _views.RemoveAt(0);
         }
     }
@@ -94,8 +104,17 @@ internal sealed class RangeViews(RegionKeys keys, IRegionStorage storage)
 
     private void Free(Predicate<Frozen> isFreed)
     {
-        _views.FindAll(isFreed).ForEach(static view => view.View.Dispose());
+        _views.FindAll(isFreed).ForEach(Close);
         _views.RemoveAll(isFreed);
+    }
+
+    private void Close(Frozen view)
+    {
+        view.View.Dispose();
+        if (--_counts[view.Snapshot] == 0)
+        {
+            _counts.Remove(view.Snapshot);
+        }
     }
 
     private sealed record Frozen(UInt128 Snapshot, IStorageView View, KeyRange Range, long TimeTicks, long EndTicks);
