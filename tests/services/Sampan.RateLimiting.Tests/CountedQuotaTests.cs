@@ -212,11 +212,50 @@ public sealed class CountedQuotaTests(SharedClusters clusters) : IClassFixture<S
         Assert.False(await TakeAsync(program, "mixed", ""));
     }
 
+    [Theory]
+    [InlineData("slow-keys", "Permits=2,Window=10s", 10)]
+    [InlineData("slow-overflow", "Permits=2,Window=10s,Partitions=1", 10)]
+    [InlineData("slow-second", "PerSecond=2", 0)]
+    public async Task A_slow_write_gives_its_permit_and_counts_it_once_for_a_whole_window(
+        string name, string rule, int windowSeconds)
+    {
+        var time = new SlowWrites();
+        await using var program = await LimitedProgram.StartAsync(
+            await AddressAsync(), [.. rule.Split(',').Select(setting => $"{name}:{setting}")], time);
+        Assert.True(await TakeAsync(program, name, "first"));
+        await Poll.UntilAsync(async () =>
+            name is not "slow-overflow" || await CountAsync(program, $"{name}/partitions/overflow") == 1);
+        var users = program.Partitions(name);
+
+        Assert.True((await time.SlowlyAsync(() => users.AcquireAsync("ann"))).IsAcquired);
+
+        Assert.Equal(1, users.GetStatistics("ann")?.CurrentAvailablePermits);
+        Assert.True((await users.AcquireAsync("ann", 2)).TryGetMetadata(MetadataName.RetryAfter, out var after));
+        Assert.InRange(after.TotalSeconds, windowSeconds, windowSeconds + 8);
+    }
+
+    [Fact]
+    public async Task The_first_request_waits_until_the_counts_are_read()
+    {
+        await using var link = new Link((await clusters.GetAsync(ServerKind.Sampan)).Addresses[0]);
+        await using var program = await LimitedProgram.StartAsync(link.Address, []);
+        link.Hold(_ => true);
+        program.Set("added:PerSecond", "1");
+        await program.Lines.WhenAsync("added");
+
+        var first = program.Partitions("added").AcquireAsync("ann").AsTask();
+
+        Assert.False(first.IsCompleted);
+        link.Hold(_ => false);
+        Assert.True((await first).IsAcquired);
+    }
+
     [Fact]
     public async Task Without_the_cluster_requests_are_rejected()
     {
         await using var link = new Link((await clusters.GetAsync(ServerKind.Sampan)).Addresses[0]);
-        await using var program = await LimitedProgram.StartAsync(link.Address, ["cut:Permits=9", "cut:Window=1h"]);
+        await using var program = await LimitedProgram.StartAsync(
+            link.Address, ["cut:Permits=9", "cut:Window=1h"], requestTimeout: TimeSpan.Zero);
         link.Cut();
 
         Assert.False((await program.Partitions("cut").AcquireAsync("ann")).IsAcquired);
@@ -291,4 +330,31 @@ public sealed class CountedQuotaTests(SharedClusters clusters) : IClassFixture<S
 
     private async Task<string> AddressAsync(ServerKind kind = ServerKind.Sampan) =>
         $"{(await clusters.GetAsync(kind)).Addresses[0]}";
+
+    /// <summary>A clock that moves only when a slow request sets a time limit, as it does before each write.</summary>
+    private sealed class SlowWrites : TimeProvider
+    {
+        private readonly AsyncLocal<bool> _isSlow = new();
+        private int _limits;
+
+        public override long TimestampFrequency => 1000;
+
+        public override long GetTimestamp() => 1500L * Math.Min(Volatile.Read(ref _limits), 4);
+
+        public async Task<RateLimitLease> SlowlyAsync(Func<ValueTask<RateLimitLease>> request)
+        {
+            _isSlow.Value = true;
+            return await request();
+        }
+
+        public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period)
+        {
+            if (_isSlow.Value && dueTime >= TimeSpan.FromSeconds(1))
+            {
+                Interlocked.Increment(ref _limits);
+            }
+
+            return base.CreateTimer(callback, state, dueTime, period);
+        }
+    }
 }

@@ -30,12 +30,14 @@ internal sealed class LimitedProgram : IAsyncDisposable
     /// <param name="time">The clock; null for the real one.</param>
     /// <param name="add">Adds more to the program.</param>
     /// <param name="user">A user of <c>TestUsers</c>, if the cluster has users.</param>
+    /// <param name="requestTimeout">How long the connection retries a request; null for the default.</param>
     public static async Task<LimitedProgram> StartAsync(
         string cluster,
         string[] rules,
         TimeProvider? time = null,
         Action<WebApplicationBuilder>? add = null,
-        string? user = null)
+        string? user = null,
+        TimeSpan? requestTimeout = null)
     {
         var lines = new LogLines();
         var builder = WebApplication.CreateSlimBuilder();
@@ -48,7 +50,7 @@ internal sealed class LimitedProgram : IAsyncDisposable
             source.Change(rule.Split('=')[0], rule.Split('=')[1]);
         }
 
-        builder.Services.AddEtcdClient(cluster);
+        builder.Services.AddEtcdClient(cluster, etcd => etcd.RequestTimeout = requestTimeout ?? etcd.RequestTimeout);
         if (time is not null || user is not null)
         {
             var password = user is null ? null : "secret";

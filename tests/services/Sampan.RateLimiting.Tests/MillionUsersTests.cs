@@ -1,4 +1,3 @@
-using System.Threading.RateLimiting;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Sampan.TestClusters;
 using Xunit.Abstractions;
@@ -12,8 +11,6 @@ public sealed class MillionUsersTests(ITestOutputHelper output)
 {
     private const int Users = 1_000_000, Callers = 200, SampleStep = 1000;
 
-    private static readonly TimeSpan _requestTime = TimeSpan.FromSeconds(1);
-
     [Fact]
     public async Task Each_user_gets_exactly_the_limit_and_the_etcd_keys_do_not_grow()
     {
@@ -22,7 +19,6 @@ public sealed class MillionUsersTests(ITestOutputHelper output)
             $"{cluster.Addresses[0]}", ["api:Permits=1", "api:Window=1d"]);
         var begin = TimeProvider.System.GetTimestamp();
 
-        // A write that is slower than its request uses up the permit, so such a user is rejected.
         var given = await TakeAllAsync(0, Users / 10);
         var keys = await CountAsync(program, "api/");
         given += await TakeAllAsync(Users / 10, Users);
@@ -30,6 +26,7 @@ public sealed class MillionUsersTests(ITestOutputHelper output)
         output.WriteLine(
             $"{given} of {Users} users got a permit in {TimeProvider.System.GetElapsedTime(begin)}, "
             + $"with {keys} etcd keys and {GC.GetTotalMemory(forceFullCollection: true) >> 20} MiB of managed memory");
+        Assert.Equal(Users, given);
         Assert.Equal(keys, await CountAsync(program, "api/"));
         for (var user = 0; user < Users; user += SampleStep)
         {
@@ -46,20 +43,7 @@ public sealed class MillionUsersTests(ITestOutputHelper output)
             var count = 0;
             for (var user = first; user < end; user += Callers)
             {
-                var sent = TimeProvider.System.GetTimestamp();
-                var lease = await program.Partitions("api").AcquireAsync($"{user}");
-                if (lease.IsAcquired)
-                {
-                    count++;
-                    continue;
-                }
-
-                // Only a request that a slow machine has not answered in time is rejected. If its late write is
-                // confirmed before its timer fires, it must wait for the end of that permit.
-                Assert.True(lease.TryGetMetadata(MetadataName.RetryAfter, out var after));
-                var isLate = TimeProvider.System.GetElapsedTime(sent) > _requestTime;
-                Assert.True(after == _requestTime || isLate, $"The new user {user} must wait for {after}.");
-                count += await TakeAsync(program, "api", $"{user}") ? 1 : 0;
+                count += (await program.Partitions("api").AcquireAsync($"{user}")).IsAcquired ? 1 : 0;
             }
 
             return count;

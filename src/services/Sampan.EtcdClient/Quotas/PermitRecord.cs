@@ -81,6 +81,15 @@ internal sealed record PermitRecord
         return this with { Permits = [.. entries] };
     }
 
+    /// <summary>Returns the record without some permits that have this end, as far as it still has them.</summary>
+    public PermitRecord Remove(long count, long end) => this with
+    {
+        Permits =
+        [
+            .. Permits.Select(entry => entry[0] == end ? [end, entry[1] - count] : entry).Where(entry => entry[1] > 0),
+        ],
+    };
+
     /// <summary>Returns the value of the key.</summary>
     public string ToJson() => JsonSerializer.Serialize(this, QuotaJson.Default.PermitRecord);
 

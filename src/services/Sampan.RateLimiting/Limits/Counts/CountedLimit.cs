@@ -24,7 +24,7 @@ internal sealed class CountedLimit
     private readonly Dictionary<string, List<PermitRequest>> _waiting = new(StringComparer.Ordinal);
     private CountRule _rule;
 
-    /// <summary>A limit that rejects all requests until <see cref="FollowAsync"/> has read the keys.</summary>
+    /// <summary>A limit whose requests wait until <see cref="FollowAsync"/> has read the keys.</summary>
     public CountedLimit(QuotaCluster cluster, QuotaOptions rule)
     {
         _cluster = cluster;
@@ -51,6 +51,8 @@ internal sealed class CountedLimit
         }
     }
 
+    private static RateLimitLease Unanswered => QuotaLease.Rejected(CountRule.WriteTime);
+
     /// <summary>Uses another rule. Given permits keep their ends.</summary>
     public void Change(QuotaOptions changed)
     {
@@ -65,22 +67,22 @@ internal sealed class CountedLimit
     {
         lock (_gate)
         {
-            return Math.Max(0, Plan(partition).Free);
+            return Math.Max(0, Plan(partition, []).Free);
         }
     }
 
     /// <summary>Gives permits, or rejects the request.</summary>
     public async ValueTask<RateLimitLease> TakeAsync(string partition, int permits, CancellationToken cancellation)
     {
+        if (!Ready.IsCompleted && !await TryAwaitKeysAsync(cancellation).ConfigureAwait(false))
+        {
+            return Unanswered;
+        }
+
         var request = new PermitRequest(permits, _cluster.Time.GetTimestamp());
         lock (_gate)
         {
-            if (!Ready.IsCompleted)
-            {
-                return QuotaLease.Rejected(CountRule.RequestTime);
-            }
-
-            if (Plan(partition).FindAnswer(permits) is { } answer)
+            if (Plan(partition, []).FindAnswer(permits) is { } answer)
             {
                 return answer;
             }
@@ -95,13 +97,8 @@ internal sealed class CountedLimit
 
         try
         {
-            return await request.Task.WaitAsync(CountRule.RequestTime, _cluster.Time, cancellation)
-                .ConfigureAwait(false);
-        }
-        catch (TimeoutException)
-        {
-            _cluster.ReportFailure($"the cluster did not answer within {CountRule.RequestTime}");
-            return QuotaLease.Rejected(CountRule.RequestTime);
+            // The task of the partition limits the wait. A timer here could reject a request whose write succeeds.
+            return await request.Task.WaitAsync(cancellation).ConfigureAwait(false);
         }
         finally
         {
@@ -154,7 +151,16 @@ internal sealed class CountedLimit
         }
     }
 
-    private PermitPlan Plan(string partition) => new(_table, _rule, partition, _cluster.Clock.Now);
+    private PermitPlan Plan(string partition, IEnumerable<PermitRequest> waiting) =>
+        new(_table, _rule, partition, _cluster.Clock.Now, waiting);
+
+    private async Task<bool> TryAwaitKeysAsync(CancellationToken cancellation)
+    {
+        await Ready.WaitAsync(CountRule.RequestTime, _cluster.Time, cancellation)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        cancellation.ThrowIfCancellationRequested();
+        return Ready.IsCompleted;
+    }
 
     private async Task ServeAsync(string partition)
     {
@@ -169,7 +175,7 @@ internal sealed class CountedLimit
             await ((Task)running).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             if (!running.IsCompletedSuccessfully)
             {
-                Reject(step, running.Exception?.InnerException?.Message ?? "the cluster did not answer in time");
+                Reject(partition, running.Exception?.InnerException?.Message ?? "the cluster did not answer in time");
             }
             else if (await running.ConfigureAwait(false) && HasRequests(partition))
             {
@@ -193,12 +199,18 @@ internal sealed class CountedLimit
     {
         lock (_gate)
         {
-            var (plan, requests) = (Plan(partition), _waiting[partition]);
+            var requests = _waiting[partition];
+            var plan = Plan(partition, requests);
             foreach (var request in requests)
             {
                 if (plan.FindAnswer(request.Permits) is { } answer)
                 {
                     request.TrySetResult(answer);
+                }
+                else if (_cluster.Time.GetElapsedTime(request.WaitTimestamp) > CountRule.RequestTime
+                    && request.TrySetResult(Unanswered))
+                {
+                    _cluster.ReportFailure($"no write succeeded within {CountRule.RequestTime}");
                 }
             }
 
@@ -228,13 +240,31 @@ internal sealed class CountedLimit
             Overflow.NoticeDenial(denial);
         }
 
-        foreach (var request in step.Requests.Where(request =>
-            isStored && _cluster.Time.GetElapsedTime(request.BeginTimestamp) <= CountRule.RequestTime))
+        if (isStored)
         {
-            request.TrySetResult(QuotaLease.Acquired);
+            Give(step);
         }
 
         return isStored;
+    }
+
+    private void Give(PermitStep step)
+    {
+        var now = _cluster.Clock.Now;
+        foreach (var request in step.Requests)
+        {
+            if (now <= step.Term.Deadline)
+            {
+                request.TrySetResult(QuotaLease.Acquired);
+                continue;
+            }
+
+            // The permits would count for less than a window. The next step moves their end. It allows a second more
+            // than this write took, so the repetitions end before a write reaches its time limit.
+            request.StoredEnd = step.Term.End;
+            request.WriteMilliseconds = now - step.Term.Begin;
+            request.WaitTimestamp = _cluster.Time.GetTimestamp();
+        }
     }
 
     private async Task<bool> TryStoreAsync(PermitStep step, CancellationToken limit)
@@ -276,9 +306,14 @@ internal sealed class CountedLimit
         }
     }
 
-    private void Reject(PermitStep step, string reason)
+    // Requests that arrived during the step would otherwise wait for the same outage a second time.
+    private void Reject(string partition, string reason)
     {
-        step.Requests.ForEach(request => request.TrySetResult(QuotaLease.Rejected(CountRule.RequestTime)));
+        lock (_gate)
+        {
+            _waiting[partition].ForEach(request => request.TrySetResult(Unanswered));
+        }
+
         _cluster.ReportFailure(reason);
     }
 }

@@ -52,6 +52,7 @@ internal sealed class KeyValueCounts(EtcdConnection cluster, QuotaClock clock) :
     {
         Addresses = [.. cluster.Addresses.Select(address => address.GetLeftPart(UriPartial.Authority))],
         LearnsMembers = cluster.Options.LearnsMembers,
+        RequestTimeout = CountRule.RequestTime,
         UserName = cluster.Options.UserName,
         Password = cluster.Options.Password,
         Channel = channel =>

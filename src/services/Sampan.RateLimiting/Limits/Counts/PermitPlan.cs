@@ -25,7 +25,7 @@ internal sealed class PermitPlan
     private readonly bool _isCurrent;
 
     /// <summary>Collects the facts. The empty partition is the quota itself.</summary>
-    public PermitPlan(CountTable table, CountRule rule, string partition, long now)
+    public PermitPlan(CountTable table, CountRule rule, string partition, long now, IEnumerable<PermitRequest> waiting)
     {
         _table = table;
         _rule = rule;
@@ -44,7 +44,7 @@ internal sealed class PermitPlan
             _isCurrent = _home == PermitHome.Instance || now - confirmedAt is >= 0 and <= TrustMilliseconds;
         }
 
-        Free = rule.Permits - _record.CountAt(now) - (IsWhole ? table.Slots : 0);
+        Free = rule.Permits - Without(waiting).CountAt(now) - (IsWhole ? table.Slots : 0);
     }
 
     /// <summary>The permits that are left in the known record; negative after the limit was lowered.</summary>
@@ -80,10 +80,10 @@ internal sealed class PermitPlan
             return new PermitStep.ReadKeyValue([.. waiting], _key);
         }
 
-        var end = _rule.EndOf(_now);
-        if (_home != PermitHome.EtcdKeys && _marker is { } marker && marker.End < end)
+        var term = _rule.TermOf(_now, waiting.Max(request => request.WriteMilliseconds));
+        if (_home != PermitHome.EtcdKeys && _marker is { } marker && marker.End < term.End)
         {
-            var extended = marker with { End = end + _rule.Reserve };
+            var extended = marker with { End = term.End + _rule.Reserve };
             var extension = new EtcdTransaction().Put(_table.Keys.Overflow, extended.ToJson(), _table.MarkerRevision);
             return new PermitStep.ExtendMarker([.. waiting], extension);
         }
@@ -96,18 +96,24 @@ internal sealed class PermitPlan
             count += request.Permits;
         }
 
-        var record = _record.Add(count, end, _now) with
+        var record = Without(requests).Add(count, term.End, _now) with
         {
             Partition = IsWhole ? null : PlainText.Line(_partition, NameLengthMax),
             Write = RandomNumberGenerator.GetHexString(16, lowercase: true),
         };
-        return _home switch
+        PermitStep write = _home switch
         {
             PermitHome.KeyValues => new PermitStep.WriteKeyValue(requests, _key, record, _revision),
             PermitHome.Instance => new PermitStep.Remember(requests, _key, record),
             _ => new PermitStep.WriteEtcdKey(requests, _key, TransactionOf(record)),
         };
+        return write with { Term = term };
     }
+
+    // Permits that were stored too slowly still belong to their requests, and move to a later end.
+    private PermitRecord Without(IEnumerable<PermitRequest> requests) => requests
+        .Where(request => request.StoredEnd != 0)
+        .Aggregate(_record, (record, request) => record.Remove(request.Permits, request.StoredEnd));
 
     private EtcdTransaction TransactionOf(PermitRecord record)
     {

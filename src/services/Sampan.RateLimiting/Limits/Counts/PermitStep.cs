@@ -3,9 +3,12 @@ using Sampan.Quotas;
 namespace Sampan.Limits.Counts;
 
 /// <summary>The next thing to do for the waiting requests of a partition.</summary>
-/// <param name="Requests">The requests that are rejected if it fails, and get their permits if it stores them.</param>
+/// <param name="Requests">The requests that it serves.</param>
 internal abstract record PermitStep(List<PermitRequest> Requests)
 {
+    /// <summary>The times of the permits, if it stores any.</summary>
+    public PermitTerm Term { get; init; }
+
     /// <summary>Stores permits with a transaction whose only put is this key.</summary>
     internal sealed record WriteEtcdKey(List<PermitRequest> Requests, string Key, EtcdTransaction Transaction)
         : PermitStep(Requests);
