@@ -7,6 +7,8 @@ using Sampan.Cli.Output;
 using Sampan.Cli.Regions;
 using Sampan.Queue.Catalog;
 using Sampan.Queue.Catalog.Commands;
+using Sampan.Queue.Catalog.Consumers;
+using Sampan.Queue.Catalog.Queries;
 using Sampan.Queue.Operating;
 
 namespace Sampan.Cli.Queue;
@@ -111,9 +113,13 @@ internal static class TopicsCommand
             HelpName = "number",
             CustomParser = parsed => Numbers.Parse<int>(parsed, "--partitions", _partitionBounds),
         };
+        var isForced = new Option<bool>("--force")
+        {
+            Description = "Adds partitions although a handler has unhandled messages, which later ones can overtake.",
+        };
         var command = new Command("set", "Changes settings of a topic, or adds partitions.")
         {
-            name, settings, partitions,
+            name, settings, partitions, isForced,
         };
         command.SetAction((parsed, cancellation) => connection.RunClientAsync(parsed, async client =>
         {
@@ -132,6 +138,11 @@ internal static class TopicsCommand
                 // Partitions cannot be removed again, so the settings are checked before.
                 await queue.ChangeAsync((change with { IsDryRun = true }).InOldestFormat(topic));
                 var regions = await queue.ReadReadyRegionsAsync();
+                if (wanted > topic.Partitions && !parsed.GetValue(isForced))
+                {
+                    await RequireHandledAsync(queue, topic);
+                }
+
                 await queue.ChangeAsync(new AddPartitions(topic.Name, wanted, regions));
             }
 
@@ -139,6 +150,22 @@ internal static class TopicsCommand
             return await RegionCommand.SayAsync(parsed, $"The topic {topic.Name} has {Describe(topic)}.");
         }));
         return command;
+    }
+
+    private static async Task RequireHandledAsync(QueueAccess queue, Topic topic)
+    {
+        var handlers = new List<ConsumerGroupSummary>();
+        var topics = await queue.ReadTopicsAsync();
+        foreach (var group in HandlerGroups.ListRegistered(topic.Name, topics.Select(one => one.Name)))
+        {
+            handlers.AddRange(await queue.ReadConsumersAsync(group));
+        }
+
+        if (handlers.Count > 0
+            && PartitionGrowth.FindObstacle(topic, handlers, await queue.ReadStatusesAsync(topic)) is { } obstacle)
+        {
+            throw new CommandException($"Nothing was changed: {obstacle}");
+        }
     }
 
     private static Command Delete(ConnectionOptions connection)

@@ -1,5 +1,6 @@
 using System.Text.RegularExpressions;
 using Confluent.Kafka;
+using Confluent.Kafka.Admin;
 using Sampan.Protocol.Etcd;
 using Sampan.TestClusters;
 using Sampan.TestSupport;
@@ -50,6 +51,42 @@ public sealed partial class QueueCommandTests : IDisposable
         Assert.Contains("--force removes the member now", await FailAsync("member remove single"));
         await RunAsync("kv put a b");
         Assert.Equal("b", await RunAsync("kv get a"));
+    }
+
+    [Fact]
+    public async Task Partitions_are_not_added_while_a_handler_has_messages_to_handle()
+    {
+        await using var store = await RunningStore.StartAsync(_folder, ("listen-kafka-address", _kafka));
+        _endpoint = store.Endpoint;
+        var client = new ProducerConfig { BootstrapServers = _kafka };
+        using var producer = new ProducerBuilder<string, string>(client).Build();
+        using var admin = new DependentAdminClientBuilder(producer.Handle).Build();
+        await RunAsync("topics create orders --partitions 1");
+        await producer.ProduceAsync("orders", new() { Key = "ann", Value = "1" });
+
+        // Neither a group of plain Kafka consumers nor the handler of another topic is an obstacle.
+        await RunAsync("consumers reset plain orders --to earliest");
+        await RunAsync("consumers reset my.shop orders --to earliest");
+        await RunAsync("topics create mails.my.shop.retry --partitions 1");
+        await RunAsync("topics create orders.retired.retry --partitions 1");
+        await GrowAsync(2);
+        await RunAsync("topics set orders --partitions 3");
+
+        await RunAsync("topics create orders.my.shop.retry --partitions 1");
+        var refusal = await Assert.ThrowsAsync<CreatePartitionsException>(() => GrowAsync(4));
+        foreach (var error in (string[])[refusal.Message, await FailAsync("topics set orders --partitions 4")])
+        {
+            Assert.Contains("`sampan consumers lag my.shop`", error);
+        }
+
+        Assert.Contains("has 3 partitions", await RunAsync("topics set orders --partitions 3 retention.ms=1d"));
+        await RunAsync("topics set orders --partitions 4 --force");
+
+        await RunAsync("consumers reset my.shop orders --to latest");
+        await GrowAsync(5);
+        Assert.Contains("has 6 partitions", await RunAsync("topics set orders --partitions 6"));
+
+        Task GrowAsync(int count) => admin.CreatePartitionsAsync([new() { Topic = "orders", IncreaseTo = count }]);
     }
 
     [Fact]

@@ -10,6 +10,13 @@ internal static class HandlerGroups
     public static ILookup<string, string> FindTopics(CatalogState state) =>
         List(state).ToLookup(one => one.Group, one => one.Topic, StringComparer.Ordinal);
 
+    /// <summary>Returns the groups that have registered for a topic. Those that still exist are its handlers.</summary>
+    public static IEnumerable<string> ListRegistered(string topic, IEnumerable<string> topics) => topics
+        .Where(name => name.EndsWith(Topic.RetrySuffix, StringComparison.Ordinal))
+        .Select(retries => retries[..^Topic.RetrySuffix.Length])
+        .Where(both => both.StartsWith($"{topic}.", StringComparison.Ordinal))
+        .Select(both => both[(topic.Length + 1)..]);
+
     private static IEnumerable<(string Group, string Topic)> List(CatalogState state)
     {
         foreach (var retries in state.Topics.Keys)

@@ -9,6 +9,7 @@ using Sampan.Queue.Catalog;
 using Sampan.Queue.Catalog.Commands;
 using Sampan.Queue.Consumers;
 using Sampan.Queue.Machine;
+using Sampan.Queue.Operating;
 using Sampan.Queue.Outbox;
 using Sampan.Regions;
 using Sampan.Sessions;
@@ -180,9 +181,15 @@ internal sealed class QueueStore : IPlacedQueue
     public async Task<TopicResult> AddPartitionsAsync(
         string name, int partitions, bool isDryRun, CancellationToken cancellation)
     {
-        if (await FindTopicAsync(name, cancellation).ConfigureAwait(false) is null)
+        if (await FindTopicAsync(name, cancellation).ConfigureAwait(false) is not { } topic)
         {
             return TopicResult.Unknown(name);
+        }
+
+        if (partitions > topic.Partitions
+            && await PartitionGrowth.FindObstacleAsync(this, topic, cancellation).ConfigureAwait(false) is { } obstacle)
+        {
+            return TopicResult.Refused(TopicStatus.InvalidPartitions, obstacle);
         }
 
         var regions = await ChooseRegionsAsync(cancellation).ConfigureAwait(false);
