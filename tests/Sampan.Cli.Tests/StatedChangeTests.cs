@@ -54,6 +54,14 @@ public sealed class StatedChangeTests : IDisposable
 
         Assert.True(wrong.Count == 0, string.Join('\n', wrong));
 
+        // Concurrent commands keep each other's options too, both in a new rule and in an existing one.
+        string[] options = ["--voters 1", "--leader-zone eu", "--learners 2", "--keep-together 4"];
+        foreach (var prefix in (string[])["a/", "b/", "c/"])
+        {
+            await Task.WhenAll(options.Select(option => RunAsync($"rule set {prefix} {option}")));
+            Assert.Matches($@"{prefix}\W+1 in eu\W+in eu\W+2\W+first 4 parts", await RunAsync("rule list"));
+        }
+
         async Task<string> RunAsync(string command)
         {
             var run = await CommandRun.OfAsync([.. command.Split(' '), "--endpoints", store.Endpoint]);

@@ -95,7 +95,7 @@ internal static class RuleCommand
                     | Unless(leaderZone, RuleValues.LeaderZone) | Unless(learners, RuleValues.Learners)
                     | Unless(learnerZone, RuleValues.LearnerZone) | Unless(together, RuleValues.KeepTogether),
             };
-            return SetAsync(parsed, client, rule, cancellation);
+            return SetAsync(connection, parsed, client, rule, cancellation);
 
             RuleValues Unless(Option option, RuleValues value) =>
                 parsed.GetResult(option) is { Implicit: false } ? RuleValues.None : value;
@@ -104,24 +104,33 @@ internal static class RuleCommand
     }
 
     private static async Task<int> SetAsync(
-        ParseResult parsed, SampanClient client, PlacementRule stated, CancellationToken cancellation)
+        ConnectionOptions connection,
+        ParseResult parsed,
+        SampanClient client,
+        PlacementRule stated,
+        CancellationToken cancellation)
     {
-        var console = parsed.InvocationConfiguration;
-
         // Wrong values are refused before connecting. A learner zone may belong to learners that the rule has.
         var withLearner = new PlacementRule { Prefix = stated.Prefix, Learners = 1 };
         if (RuleChange.Apply(withLearner, stated).FindProblem() is { } problem)
         {
-            return await Running.FailAsync(console, $"--{problem}.");
+            return await Running.FailAsync(parsed.InvocationConfiguration, $"--{problem}.");
         }
 
         var placement = await PlacementAccess.OpenAsync(client, cancellation);
+        return await RuleLock.RunAsync(
+            connection, parsed, locked => ChangeAsync(parsed, placement, stated, locked), cancellation);
+    }
+
+    private static async Task<int> ChangeAsync(
+        ParseResult parsed, PlacementAccess placement, PlacementRule stated, CancellationToken cancellation)
+    {
         var rules = await placement.ReadAsync(new ListRules(), cancellation);
         var before = Array.Find(rules, other => other.Prefix.AsSpan().SequenceEqual(stated.Prefix));
         var rule = before is null ? stated : RuleChange.Apply(before, stated);
         if (rule.FindProblem() is { } conflict)
         {
-            return await Running.FailAsync(console, $"--{conflict}.");
+            return await Running.FailAsync(parsed.InvocationConfiguration, $"--{conflict}.");
         }
 
         var isNew = await placement.SetRuleAsync(rule, cancellation);
@@ -177,8 +186,10 @@ internal static class RuleCommand
         {
             var bytes = parsed.GetValue(prefix).Memory.ToArray();
             var placement = await PlacementAccess.FindAsync(client, cancellation);
-            return placement is not null && await placement.ProposeAsync(
-                new RemoveRule { Prefix = bytes }, cancellation)
+            return await RuleLock.RunAsync(connection, parsed, RemoveAsync, cancellation);
+
+            async Task<int> RemoveAsync(CancellationToken locked) =>
+                placement is not null && await placement.ProposeAsync(new RemoveRule { Prefix = bytes }, locked)
                     ? await RegionCommand.SayAsync(parsed, $"Removed the rule of {TextOf(bytes)}.")
                     : await Running.FailAsync(
                         parsed.InvocationConfiguration,

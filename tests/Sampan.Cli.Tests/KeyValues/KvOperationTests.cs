@@ -83,7 +83,9 @@ public sealed class KvOperationTests : IDisposable
             services: KeyAuthentication.AddTo,
             endpoints: app => app.MapSampan().RequireAuthorization(),
             groups: groups => groups.AddKeyValues());
-        foreach (var command in (string[][])[["kv", "put", "a", "1"], ["region", "list"], ["rule", "list"]])
+        string[][] commands =
+            [["kv", "put", "a", "1"], ["region", "list"], ["rule", "list"], ["rule", "set", "a", "--voters", "1"]];
+        foreach (var command in commands)
         {
             var refused = await CommandRun.OfAsync([.. command, "--endpoints", host.Address]);
             Assert.Contains("may need --header", refused.Error, StringComparison.Ordinal);
