@@ -58,6 +58,7 @@ internal sealed class Service : ISkippedMessages, IHandovers, IHoldRecords, IDis
             Tenants = _services.GetRequiredService<client::Sampan.CurrentTenant>(),
             Activities = _activities,
             Durations = _meter.CreateHistogram<double>("durations"),
+            HeldKeys = _meter.CreateUpDownCounter<long>("held"),
             SendCopy = SendCopyAsync,
         };
         var group = new HandlerGroup(_services, JsonSerializerOptions.Web, settings);

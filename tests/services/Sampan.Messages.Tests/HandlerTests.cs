@@ -4,6 +4,7 @@ using Microsoft.Data.Sqlite;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging.Abstractions;
+using Sampan.TestSupport;
 using static Sampan.Messages.Tests.MessageApp;
 
 namespace Sampan.Messages.Tests;
@@ -36,6 +37,24 @@ public sealed class HandlerTests(SharedQueue queue) : IClassFixture<SharedQueue>
         await using var second = await StartAsync(queue, services => Add(services));
         await second.SendAsync(_topic, "c1", 5);
         Assert.Equal(new Order("c1", 5), (await second.HandledAsync(1))[0].Value);
+    }
+
+    [Fact]
+    public async Task A_metric_counts_each_held_key_once_until_it_continues()
+    {
+        using var measurements = new Measurements();
+        var repaired = new TaskCompletionSource();
+        await using var app = await StartAsync(
+            queue,
+            services => Add(services).RetryAfter(_soon),
+            (message, _) => message.Attempt < 3 ? throw new TimeoutException() : repaired.Task);
+        await app.SendAsync(_topic, "ann", 1);
+        await app.SendAsync(_topic, "bob", 1);
+
+        await Poll.UntilAsync(() => measurements.Read("sampan.message.held_keys", _topic) == 2);
+        repaired.SetResult();
+        await app.HandledAsync(2);
+        await Poll.UntilAsync(() => measurements.Read("sampan.message.held_keys", _topic) == 0);
     }
 
     [Fact]

@@ -141,6 +141,7 @@ public sealed class MessageDeliveryTests : IDisposable, ISkippedMessages
             Tenants = _services.GetRequiredService<CurrentTenant>(),
             Activities = _activities,
             Durations = _meter.CreateHistogram<double>("durations"),
+            HeldKeys = _meter.CreateUpDownCounter<long>("held"),
             SendCopy = (_, _, _, _) => _sendFailure is { } failure ? throw failure : Task.CompletedTask,
         },
         this,

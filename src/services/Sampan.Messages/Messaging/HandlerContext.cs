@@ -23,6 +23,8 @@ internal sealed class HandlerContext
 
     public required Histogram<double> Durations { get; init; }
 
+    public required UpDownCounter<long> HeldKeys { get; init; }
+
     /// <summary>Stores the copy of a failed message in a topic, optionally after a delay.</summary>
     public required Func<string, Message<byte[]?, byte[]?>, TimeSpan?, CancellationToken, Task> SendCopy { get; init; }
 
@@ -36,6 +38,7 @@ internal sealed class HandlerContext
         Tenants = client.Tenants,
         Activities = client.Activities,
         Durations = client.Durations,
+        HeldKeys = client.HeldKeys,
         SendCopy = (topic, copy, delay, stop) => SendCopyAsync(client, topic, copy, delay, stop),
     };
 

@@ -261,6 +261,11 @@ internal sealed class MessageDelivery(
         // Without a reason, the wait raises no alarm.
         public void Hold(string? reason)
         {
+            if (!IsHeld)
+            {
+                CountHeld(1);
+            }
+
             IsHeld = true;
             hold();
             SetStall(reason is null ? null : $"The message {Id} of {context.Settings.Topic} {reason}");
@@ -270,9 +275,15 @@ internal sealed class MessageDelivery(
         {
             if (IsHeld)
             {
+                CountHeld(-1);
                 SetStall(text: null);
             }
         }
+
+        private void CountHeld(int change) => context.HeldKeys.Add(
+            change,
+            new("messaging.destination.name", context.Settings.Topic),
+            new("messaging.consumer.group.name", context.Settings.Group));
 
         private void SetStall(string? text) => context.SetStall(received.TopicPartitionOffset.ToString(), text);
     }

@@ -42,6 +42,8 @@ internal sealed class QueueClient : IDisposable
             "How long calls of message handlers took.",
             tags: null,
             new InstrumentAdvice<double> { HistogramBucketBoundaries = [0.001, 0.005, 0.025, 0.1, 0.5, 2.5, 10, 60] });
+        HeldKeys = cluster.Meter.CreateUpDownCounter<long>(
+            "sampan.message.held_keys", "{key}", "Keys whose later messages wait for a failed one.");
 
         _producer = new(() => DescribeProducer(isSingle: false), CreateRenewal());
         _singleProducer = new(() => DescribeProducer(isSingle: true), CreateRenewal());
@@ -73,6 +75,8 @@ internal sealed class QueueClient : IDisposable
     public ActivitySource Activities { get; }
 
     public Histogram<double> Durations { get; }
+
+    public UpDownCounter<long> HeldKeys { get; }
 
     public JsonSerializerOptions Json { get; }
 
