@@ -28,6 +28,7 @@ internal sealed class OutboxRelay(
     private const int SweepPassesMax = 4;
 
     private static readonly TimeSpan _firstDelay = TimeSpan.FromMilliseconds(3);
+    private static readonly TimeSpan _busyDelay = TimeSpan.FromMilliseconds(20);
     private static readonly TimeSpan _lastDelay = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan _passLimit = TimeSpan.FromMinutes(2);
 
@@ -181,16 +182,25 @@ internal sealed class OutboxRelay(
                 await Task.Delay(TimeSpan.FromSeconds(1), Time, stop).ConfigureAwait(false);
             }
 
+            bool hasNewWrites;
             lock (_gate)
             {
+                hasNewWrites = writes != watch.Writes;
+
                 // Another instance can send an expected message, and its transaction can fail.
                 watch.Expected.ExceptWith(watch.Expected.Count > 10_000 ? [.. watch.Expected] : pass.Sent);
-                var isQuiet = failure is null && pass.Rows is null && writes == watch.Writes;
+                var isQuiet = failure is null && pass.Rows is null && !hasNewWrites;
                 if (isQuiet && (watch.Expected.Count == 0 || delay == _lastDelay))
                 {
                     _watches.Remove((source, name));
                     return;
                 }
+            }
+
+            // A pass costs about as much as two transactions. While they keep coming, each pass gets more of their rows.
+            if (hasNewWrites && pass.Sent.Count is > 0 and < OutboxTable.RowsMax / 2)
+            {
+                await Task.Delay(_busyDelay, Time, stop).ConfigureAwait(false);
             }
 
             delay = pass.WasBusy ? _firstDelay : 3 * delay < _lastDelay ? 3 * delay : _lastDelay;

@@ -63,7 +63,7 @@ internal sealed class InboxGate(InboxCall call, SqlDialect dialect, InboxCaller?
     // Finds the slot of the call, and inserts its row. Returns false if the row exists.
     private async Task<bool> TryInsertAsync(DbTransaction transaction, string state)
     {
-        for (; !await _table.TryInsertAsync(transaction, Row, state).ConfigureAwait(false); _slot++)
+        for (; !await TryTakeSlotAsync(transaction, state).ConfigureAwait(false); _slot++)
         {
             if (await OwnsAsync(transaction, Row).ConfigureAwait(false))
             {
@@ -81,13 +81,13 @@ internal sealed class InboxGate(InboxCall call, SqlDialect dialect, InboxCaller?
             await _table.RenewAsync(transaction, Row.OwnerRow()).ConfigureAwait(false);
         }
 
-        if (caller?.RecordFor(_slot) is { } owner)
-        {
-            await _table.SetAsync(transaction, Row.OwnerRow(), owner).ConfigureAwait(false);
-        }
-
         return true;
     }
+
+    private Task<bool> TryTakeSlotAsync(DbTransaction transaction, string state) =>
+        caller?.RecordFor(_slot) is { } owner
+            ? _table.TryInsertAsync(transaction, Row, state, owner)
+            : _table.TryInsertAsync(transaction, Row, state);
 
     private InboxRow RowOf(string step, int slot) => new(call.Id, InboxCaller.NameOfSlot(step, slot));
 

@@ -17,6 +17,12 @@ internal sealed class InboxTable(SqlDialect dialect)
     private const string RowSql = "where saga = @saga and step = @step";
     private const string MySqlPlaceSql = "select concat(@@hostname, '/', @@datadir, '/', database())";
 
+    // One statement saves a round trip. The cleanup can have left the owner of an earlier call with this ID.
+    private static readonly string _postgresOwnedSql =
+        $"with call as ({SqlDialect.Postgres.InsertInboxSql} returning saga) "
+        + "insert into sampan_inbox (saga, step, state) select saga, @owner_step, @owner from call "
+        + "on conflict (saga, step) do update set state = excluded.state, time = excluded.time";
+
     /// <summary>Inserts a row, or replaces its state and its time.</summary>
     public async Task SetAsync(DbTransaction transaction, InboxRow row, string state)
     {
@@ -40,12 +46,33 @@ internal sealed class InboxTable(SqlDialect dialect)
     /// <summary>Inserts the row of a step. Returns false if it exists; waits if another call is inserting it.</summary>
     public async Task<bool> TryInsertAsync(DbTransaction transaction, InboxRow row, string state)
     {
-        var size = Math.Max(Encoding.UTF8.GetByteCount(row.Id), Encoding.UTF8.GetByteCount(row.Step));
-        return size <= dialect.KeyBytesMax
-            ? await ExecuteAsync(transaction, row, state, dialect.InsertInboxSql).ConfigureAwait(false) == 1
-            : throw new InvalidOperationException(
-                $"The ID or the step of the call {PlainText.Name($"{row.Id}/{row.Step}")} has {size:N0} bytes; in "
-                + $"this database, it can have {dialect.KeyBytesMax:N0}.");
+        RequireFit(row);
+        return await ExecuteAsync(transaction, row, state, dialect.InsertInboxSql).ConfigureAwait(false) == 1;
+    }
+
+    /// <summary>The same, and sets the row of its owner if it has inserted the row of the step.</summary>
+    public async Task<bool> TryInsertAsync(DbTransaction transaction, InboxRow row, string state, string owner)
+    {
+        if (dialect != SqlDialect.Postgres)
+        {
+            var isNew = await TryInsertAsync(transaction, row, state).ConfigureAwait(false);
+            if (isNew)
+            {
+                await SetAsync(transaction, row.OwnerRow(), owner).ConfigureAwait(false);
+            }
+
+            return isNew;
+        }
+
+        RequireFit(row.OwnerRow());
+        var command = CreateCommand(transaction, _postgresOwnedSql, row);
+        await using (command.ConfigureAwait(false))
+        {
+            Add(command, "state", state);
+            Add(command, "owner_step", row.OwnerRow().Step);
+            Add(command, "owner", owner);
+            return await command.ExecuteNonQueryAsync().ConfigureAwait(false) == 1;
+        }
     }
 
     /// <summary>Changes the state of a step that is done. Returns false if there is none.</summary>
@@ -173,5 +200,16 @@ internal sealed class InboxTable(SqlDialect dialect)
         parameter.ParameterName = name;
         parameter.Value = value;
         command.Parameters.Add(parameter);
+    }
+
+    private void RequireFit(InboxRow row)
+    {
+        var size = Math.Max(Encoding.UTF8.GetByteCount(row.Id), Encoding.UTF8.GetByteCount(row.Step));
+        if (size > dialect.KeyBytesMax)
+        {
+            throw new InvalidOperationException(
+                $"The ID or the step of the call {PlainText.Name($"{row.Id}/{row.Step}")} has {size:N0} bytes; in "
+                + $"this database, it can have {dialect.KeyBytesMax:N0}.");
+        }
     }
 }
