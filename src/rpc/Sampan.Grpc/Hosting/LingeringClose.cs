@@ -1,4 +1,5 @@
 using System.IO.Pipelines;
+using System.Runtime.CompilerServices;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Connections.Features;
 
@@ -55,24 +56,44 @@ internal static class LingeringClose
     // Kestrel completes the input, after which it could no longer be read. Disposing the connection completes it too.
     private sealed class KeptInput(IDuplexPipe transport) : PipeReader, IDuplexPipe
     {
+        // The end of a read that has not been advanced. Kestrel leaves its last one, which would block the next.
+        private SequencePosition? _unfinished;
+
         public PipeReader Input => this;
 
         public PipeWriter Output => transport.Output;
 
-        public override void AdvanceTo(SequencePosition consumed) => transport.Input.AdvanceTo(consumed);
+        public override void AdvanceTo(SequencePosition consumed) => AdvanceTo(consumed, consumed);
 
-        public override void AdvanceTo(SequencePosition consumed, SequencePosition examined) =>
+        public override void AdvanceTo(SequencePosition consumed, SequencePosition examined)
+        {
+            _unfinished = null;
             transport.Input.AdvanceTo(consumed, examined);
+        }
 
         public override void CancelPendingRead() => transport.Input.CancelPendingRead();
 
         public override void Complete(Exception? exception = null)
         {
+            if (_unfinished is { } end)
+            {
+                AdvanceTo(end);
+            }
         }
 
-        public override ValueTask<ReadResult> ReadAsync(CancellationToken cancellationToken = default) =>
-            transport.Input.ReadAsync(cancellationToken);
+        [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
+        public override async ValueTask<ReadResult> ReadAsync(CancellationToken cancellationToken = default)
+        {
+            var read = await transport.Input.ReadAsync(cancellationToken).ConfigureAwait(false);
+            _unfinished = read.Buffer.End;
+            return read;
+        }
 
-        public override bool TryRead(out ReadResult result) => transport.Input.TryRead(out result);
+        public override bool TryRead(out ReadResult result)
+        {
+            var hasRead = transport.Input.TryRead(out result);
+            _unfinished = hasRead ? result.Buffer.End : null;
+            return hasRead;
+        }
     }
 }

@@ -197,7 +197,7 @@ internal sealed class OutboxRelay(
                 }
             }
 
-            // A pass costs about as much as two transactions. While they keep coming, each pass gets more of their rows.
+            // A pass costs about as much as two transactions. While they keep coming, each pass gets more rows.
             if (hasNewWrites && pass.Sent.Count is > 0 and < OutboxTable.RowsMax / 2)
             {
                 await Task.Delay(_busyDelay, Time, stop).ConfigureAwait(false);

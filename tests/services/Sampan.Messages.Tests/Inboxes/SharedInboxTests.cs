@@ -106,7 +106,7 @@ public sealed class SharedInboxTests(Databases databases, SharedQueue queue)
 
         await RunAsync(Create(_live), inKeys, FromSaga());
         await RunAsync(Create(_live), inKeys, FromSaga("/undo"));
-        await HandleAsync(Create(_shop with { Root = "/live" }), inKeys, new Paid(1), "17");
+        await HandleAsync(Create(_shop with { Root = "/live", SharesTopics = true }), inKeys, new Paid(1), "17");
 
         Assert.Equal(["shop", "Paid", "shop undo"], _effects);
     }
