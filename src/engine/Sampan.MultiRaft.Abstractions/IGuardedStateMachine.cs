@@ -11,6 +11,18 @@ internal interface IGuardedStateMachine : IStateMachine
     /// <summary>Why no caller may get an answer or a result from this state; null if callers may. Any thread.</summary>
     StateRefusal? Refusal { get; }
 
+    /// <summary>
+    /// Whether its own storage has failed, for example on a full disk. It then has a <see cref="Refusal"/>, and keeps
+    /// the commands that it has got. It gets no further entries or snapshots, and is not frozen. Each local read, and a
+    /// timer of ten election timeouts, still lead to <see cref="EndStep"/>, which tries to end the pause. The replica
+    /// votes and appends, but lets another voter lead.
+    /// </summary>
+    /// <remarks>
+    /// If <see cref="IStateMachine.Install"/> throws <see cref="StorageFullException"/>, the replica pauses in the same
+    /// way, and installs the snapshot again after a later local read or that timer.
+    /// </remarks>
+    bool IsPaused => false;
+
     /// <summary>Whether the replica accepts no more entries, because its store is about to stop. Any thread.</summary>
     bool IsClosing { get; }
 

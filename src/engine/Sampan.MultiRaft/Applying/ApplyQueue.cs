@@ -19,6 +19,7 @@ internal sealed class ApplyQueue
         Applied = applied;
         Configuration = configuration;
         LastSnapshotIndex = applied.Index;
+        Pause = new ApplyPause(this);
     }
 
     /// <summary>The index of the newest complete and readable snapshot with the state; 0 if there is none.</summary>
@@ -44,6 +45,12 @@ internal sealed class ApplyQueue
 
     /// <summary>The state machine, if it checks its state. Any worker can read this property.</summary>
     public IGuardedStateMachine? Guarded { get; }
+
+    /// <summary>The pause of a guarded state machine.</summary>
+    public ApplyPause Pause { get; }
+
+    /// <summary>Why no caller may get an answer or a result from the state; null if callers may.</summary>
+    public StateRefusal? Refusal => Guarded is null ? null : Pause.Refusal ?? Guarded.Refusal;
 
     /// <summary>The work that arrives while another thread runs a step of this queue; null otherwise.</summary>
     public List<ApplyWork>? Parked { get; set; }

@@ -68,6 +68,12 @@ internal sealed class ApplyWork
     /// <summary>Whether it only reports that another thread has ended its step.</summary>
     public bool IsReturn { get; init; }
 
+    /// <summary>Whether it only lets a paused state machine try to continue.</summary>
+    public bool IsWake { get; init; }
+
+    /// <summary>Whether the work behind it repeats the entries and snapshots that a pause has dropped.</summary>
+    public bool IsResumed { get; init; }
+
     /// <summary>Whether the replica was deleted, so that the data of its state machine must be deleted, too.</summary>
     public bool IsLast { get; init; }
 }

@@ -226,6 +226,7 @@ internal sealed class ApplyWorker : IWorker
 
     private void RunStep(ApplyQueue queue)
     {
+        UpdatePause(queue);
         if (!queue.Works.TryPeek(out var work))
         {
             _reads.Answer(queue);
@@ -240,6 +241,22 @@ internal sealed class ApplyWorker : IWorker
         if (!queue.IsFailed && queue.Guarded is not null && MachineCall.Try(queue, EndStep) is { } thrown)
         {
             Fail(queue, $"the state machine failed after index {queue.Applied.Index}: {thrown.Message}", thrown);
+        }
+
+        UpdatePause(queue);
+    }
+
+    private void UpdatePause(ApplyQueue queue)
+    {
+        if (queue.Guarded is null || queue.IsFailed)
+        {
+            return;
+        }
+
+        queue.Pause.Update();
+        if (queue.Pause.Stage == PauseStage.Paused)
+        {
+            FailReads(queue, queue.Pause.Cause.Code, queue.Pause.Cause.Reason);
         }
     }
 
@@ -268,7 +285,11 @@ internal sealed class ApplyWorker : IWorker
             return true;
         }
 
-        if (queue.Done < work.Entries.Count)
+        if (queue.Pause.Stage != PauseStage.None)
+        {
+            Drop(work);
+        }
+        else if (queue.Done < work.Entries.Count)
         {
             ApplyStep(queue, work);
             if (queue.Done < work.Entries.Count || queue.IsFailed)
@@ -305,7 +326,17 @@ internal sealed class ApplyWorker : IWorker
             _taker.Handle(work);
         }
 
-        if (work.Snapshot is not null && !work.Queue.IsFailed)
+        if (work.IsResumed)
+        {
+            work.Queue.Pause.Resume();
+        }
+
+        if (work.IsWake || work.Reads.Count > 0)
+        {
+            work.Queue.Pause.Wake();
+        }
+
+        if (work.Snapshot is not null && work.Queue is { IsFailed: false, Pause.Stage: PauseStage.None })
         {
             Install(work.Queue, work.Snapshot);
         }
@@ -333,6 +364,12 @@ internal sealed class ApplyWorker : IWorker
         {
             var thrown = MachineCall.Try((queue.Machine, source), static given => given.Machine.Install(given.source));
             source.Fault.ThrowIfAny();
+            if (thrown is StorageFullException full && queue.Guarded is not null)
+            {
+                queue.Pause.InstallFailed(full);
+                return;
+            }
+
             if (thrown is not null)
             {
                 Fail(queue, $"the state machine failed to install {snapshot.Last}: {thrown.Message}", thrown);
@@ -342,13 +379,14 @@ internal sealed class ApplyWorker : IWorker
             queue.SnapshotBytes = source.Files.Sum(file => file.LengthBytes);
         }
 
+        queue.Pause.Installed();
         queue.BytesSinceSnapshot = 0;
         queue.Applied = snapshot.Last;
         queue.TimeTicks = snapshot.TimeTicks;
         queue.Configuration = snapshot.Configuration;
         queue.LastSnapshotIndex = snapshot.Last.Index;
         queue.CompleteSnapshotIndex = snapshot.Last.Index;
-        queue.RecordedSnapshotIndex = snapshot.Last.Index;
+        queue.RecordedSnapshotIndex = Math.Max(queue.RecordedSnapshotIndex, snapshot.Last.Index);
         queue.Positions.RemoveTo(snapshot.Last.Index);
         _snapshotWorker.Installed(queue, snapshot);
         Report(queue, entries: 0, bytes: 0);
@@ -426,7 +464,7 @@ internal sealed class ApplyWorker : IWorker
 
     private void Answer(ApplyQueue queue)
     {
-        var refusal = queue.Guarded?.Refusal;
+        var refusal = queue.Refusal;
         var hasSeveralCallers = _waiters is [PendingRequest, .., PendingRequest];
         var gathering = hasSeveralCallers ? queue.Host.Mailbox.BeginGathering() : null;
         for (var i = 0; i < _commands.Count; i++)
@@ -518,13 +556,35 @@ internal sealed class ApplyWorker : IWorker
         work.SnapshotRequest?.Fail(code, RequestOutcome.NotApplied, reason, _completions);
     }
 
-    private void FailWaiting(ApplyQueue queue, RaftErrorCode code, string reason)
+    // The entries stay in the log, and no longer use the budget.
+    private void Drop(ApplyWork work)
+    {
+        var queue = work.Queue;
+        var cause = queue.Pause.Cause;
+        var bytes = 0L;
+        for (var i = queue.Done; i < work.Entries.Count; i++)
+        {
+            bytes += work.Entries[i].SizeBytes;
+            work.Waiters[i]?.Fail(cause.Code, RequestOutcome.Unknown, cause.Reason, _completions);
+        }
+
+        if (queue.Done < work.Entries.Count)
+        {
+            Report(queue, work.Entries.Count - queue.Done, bytes);
+        }
+    }
+
+    private void FailReads(ApplyQueue queue, RaftErrorCode code, string reason)
     {
         while (queue.WaitingReads.TryDequeue(out var read, out _))
         {
             read.Fail(code, RequestOutcome.NotApplied, reason, _completions);
         }
+    }
 
+    private void FailWaiting(ApplyQueue queue, RaftErrorCode code, string reason)
+    {
+        FailReads(queue, code, reason);
         foreach (var request in queue.SnapshotRequests)
         {
             request.Fail(code, RequestOutcome.NotApplied, reason, _completions);

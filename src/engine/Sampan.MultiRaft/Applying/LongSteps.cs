@@ -14,6 +14,11 @@ internal static class LongSteps
             return false;
         }
 
+        if (queue.Pause.Stage != PauseStage.None)
+        {
+            return work.IsLong;
+        }
+
         var isLong = work.IsLong || work.Snapshot is not null;
         var end = machine.IsLarge ? ApplyWorker.StepEnd(work, out _) : 0;
         for (var i = queue.Done; i < end && !isLong; i++)
@@ -28,7 +33,7 @@ internal static class LongSteps
     /// <summary>Leaves the freezing of a large state to a later, long step. Returns false for other states.</summary>
     public static bool TryDefer(ApplyQueue queue)
     {
-        if (queue.Guarded is not { IsLarge: true, Refusal: null })
+        if (queue is not { Guarded.IsLarge: true, Refusal: null })
         {
             return false;
         }

@@ -83,7 +83,7 @@ internal sealed class ReadAnswers(MonotonicClock clock, ICompletionQueue complet
     // Leaves the answer in the context, or returns why there is none. A read changes nothing, so only this read fails.
     private RaftException? Read(ApplyQueue queue, IStateReader? reader, ReadOnlyMemory<byte> query, bool allowsView)
     {
-        if (queue.Guarded?.Refusal is { } refusal)
+        if (queue.Refusal is { } refusal)
         {
             return new RaftException(refusal.Code, RequestOutcome.NotApplied, refusal.Reason);
         }

@@ -233,7 +233,8 @@ internal sealed class SnapshotTaker
     /// </summary>
     private string? MaybeCompact(ApplyQueue queue)
     {
-        if (queue.Machine is not IDurableStateMachine machine || queue.IsSnapshotUnderWay)
+        if (queue.Machine is not IDurableStateMachine machine || queue.IsSnapshotUnderWay
+            || queue.Pause.HasFailedInstall)
         {
             return null;
         }
@@ -316,7 +317,7 @@ internal sealed class SnapshotTaker
 
     private bool Declines(ApplyQueue queue)
     {
-        if (queue.Guarded?.SnapshotObjection is not { } objection)
+        if ((queue.Pause.Refusal?.Reason ?? queue.Guarded?.SnapshotObjection) is not { } objection)
         {
             return false;
         }

@@ -27,8 +27,11 @@ internal sealed class ApplyFeed
     private readonly RaftReplica _core;
     private readonly ProposalTable _proposals;
     private readonly ApplyBudget _budget;
-    private readonly Queue<ApplyTask> _backlog = new();
     private readonly Dictionary<ReadTicket, List<PendingRequest>> _reads = [];
+
+    // The snapshots that were handed over and are not known to be installed.
+    private readonly List<SnapshotMeta> _installing = [];
+    private Queue<ApplyTask> _backlog = new();
 
     // Whether the next snapshot in the backlog covers the ranges before it, which are no longer in the log.
     private bool _isCovered;
@@ -41,6 +44,9 @@ internal sealed class ApplyFeed
     private long _queued;
     private long _queuedBytes;
     private bool _hasStopped;
+
+    // Whether the log reader still reads entries that were requested before a pause.
+    private bool _isReadOutdated;
 
     /// <summary>
     /// Creates the feed of a state machine that has applied everything before <paramref name="next"/>.
@@ -63,6 +69,9 @@ internal sealed class ApplyFeed
 
     /// <summary>The next index to hand over.</summary>
     public ulong Next { get; private set; }
+
+    /// <summary>Whether the state machine gets no entries and snapshots now.</summary>
+    public bool IsPaused { get; private set; }
 
     /// <summary>How many committed entries may still be added.</summary>
     public long Budget
@@ -99,8 +108,13 @@ internal sealed class ApplyFeed
     }
 
     /// <summary>Subtracts what the state machine has applied.</summary>
-    public void Applied(long entries, long bytes)
+    public void Applied(ulong index, long entries, long bytes)
     {
+        while (_installing.Count > 0 && _installing[0].Last.Index <= index)
+        {
+            _installing.RemoveAt(0);
+        }
+
         if (!_hasStopped)
         {
             _queued -= entries;
@@ -116,14 +130,43 @@ internal sealed class ApplyFeed
             return;
         }
 
-        foreach (var (_, waiting) in _reads.OrderBy(pair => pair.Key.Term).ThenBy(pair => pair.Key.Counter))
-        {
-            Fail(waiting, code, reason);
-        }
-
-        _reads.Clear();
+        FailReads(code, reason);
         Count(-_queuedBytes);
         _hasStopped = true;
+    }
+
+    /// <summary>The recovery has handed over a snapshot that is not installed.</summary>
+    public void Uninstalled(SnapshotMeta snapshot) => _installing.Add(snapshot);
+
+    /// <summary>
+    /// The apply worker drops everything behind an index (<see cref="ApplyPause"/>), so that returns to the backlog.
+    /// Reads fail.
+    /// </summary>
+    public void Pause(PausedMachine paused)
+    {
+        var again = new List<ApplyTask>();
+        var first = paused.AppliedIndex + 1;
+        foreach (var snapshot in _installing)
+        {
+            again.Add(new ApplyTask(_host.Group) { Snapshot = snapshot });
+            first = snapshot.Last.Index + 1;
+        }
+
+        again.Add(new ApplyTask(_host.Group) { Committed = new IndexRange(first, Next) });
+        _backlog = new Queue<ApplyTask>(again.Concat(_backlog));
+        _installing.Clear();
+        Next = paused.AppliedIndex + 1;
+        IsPaused = true;
+        _isReadOutdated = _readingBytes > 0;
+        FailReads(paused.Refusal.Code, paused.Refusal.Reason);
+    }
+
+    /// <summary>The state machine can continue.</summary>
+    public void Resume()
+    {
+        Invariant.Holds(_host.Queue is not null && IsPaused);
+        IsPaused = false;
+        _store.ApplyWorkers.Enqueue(new ApplyWork(_host.Queue) { IsResumed = true });
     }
 
     /// <summary>
@@ -133,13 +176,14 @@ internal sealed class ApplyFeed
     public void Pump()
     {
         Invariant.Holds(_host.Queue is not null);
-        while (_readingBytes == 0 && _backlog.TryPeek(out var task))
+        while (!IsPaused && _readingBytes == 0 && _backlog.TryPeek(out var task))
         {
             if (task.Snapshot is not null && Next <= task.Snapshot.Last.Index)
             {
                 _isCovered = false;
                 _proposals.CoveredTo(task.Snapshot.Last);
                 Next = task.Snapshot.Last.Index + 1;
+                _installing.Add(task.Snapshot);
                 _store.ApplyWorkers.Enqueue(new ApplyWork(_host.Queue) { Snapshot = task.Snapshot });
             }
 
@@ -156,10 +200,14 @@ internal sealed class ApplyFeed
     /// <summary>Processes entries from the log reader.</summary>
     public void Take(EntriesRead read)
     {
-        Invariant.Holds(read.Range.FirstIndex == Next);
+        Invariant.Holds(_isReadOutdated || read.Range.FirstIndex == Next);
         Count(-_readingBytes);
         _readingBytes = 0;
-        if (read.Entries.Length > 0)
+        if (_isReadOutdated)
+        {
+            _isReadOutdated = false;
+        }
+        else if (read.Entries.Length > 0)
         {
             HandOver([.. read.Entries]);
         }
@@ -281,6 +329,16 @@ internal sealed class ApplyFeed
     {
         _queuedBytes += bytes;
         _budget.Count(bytes);
+    }
+
+    private void FailReads(RaftErrorCode code, string reason)
+    {
+        foreach (var (_, waiting) in _reads.OrderBy(pair => pair.Key.Term).ThenBy(pair => pair.Key.Counter))
+        {
+            Fail(waiting, code, reason);
+        }
+
+        _reads.Clear();
     }
 
     private void Fail(List<PendingRequest> reads, RaftErrorCode code, string reason)

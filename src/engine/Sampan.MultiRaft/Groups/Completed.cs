@@ -1,4 +1,5 @@
 using Sampan.Model;
+using Sampan.MultiRaft.Applying;
 using Sampan.MultiRaft.Snapshots;
 
 namespace Sampan.MultiRaft.Groups;
@@ -50,6 +51,12 @@ internal readonly record struct Completed
 
     /// <summary>The state machine has found that its state at this index is wrong; null if it has not.</summary>
     public required ulong? WrongIndex { get; init; }
+
+    /// <summary>The state machine has paused; null if it has not.</summary>
+    public required PausedMachine? Paused { get; init; }
+
+    /// <summary>Whether the state machine can continue after its pause, which may be <see cref="Paused"/>.</summary>
+    public required bool HasResumed { get; init; }
 
     /// <summary>Why the state machine failed, and its exception if it threw one; null if it did not fail.</summary>
     public required (string Reason, Exception? Cause)? Failure { get; init; }

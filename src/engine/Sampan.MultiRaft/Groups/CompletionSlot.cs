@@ -1,4 +1,5 @@
 using Sampan.Model;
+using Sampan.MultiRaft.Applying;
 using Sampan.MultiRaft.Snapshots;
 
 namespace Sampan.MultiRaft.Groups;
@@ -24,6 +25,8 @@ internal sealed class CompletionSlot
     private bool _hasSnapshotProgressed;
     private WantedSnapshot _wantedSnapshot;
     private ulong? _wrongIndex;
+    private PausedMachine? _paused;
+    private bool _hasResumed;
     private (string Reason, Exception? Cause)? _failure;
     private string? _machineDeleted;
 
@@ -80,6 +83,12 @@ internal sealed class CompletionSlot
     /// <summary>The state machine needs the state of the leader, because its own one at this index is wrong.</summary>
     public void StateWanted(ulong index) => _wrongIndex = index;
 
+    /// <summary>The state machine has paused.</summary>
+    public void MachinePaused(PausedMachine paused) => _paused = paused;
+
+    /// <summary>The state machine can continue. No further pause is reported before this one was taken.</summary>
+    public void MachineResumed() => _hasResumed = true;
+
     /// <summary>The state machine failed: the group stops on this store.</summary>
     public void Failed(string reason, Exception? cause) => _failure ??= (reason, cause);
 
@@ -108,6 +117,8 @@ internal sealed class CompletionSlot
             HasSnapshotProgressed = _hasSnapshotProgressed,
             WantedSnapshot = _wantedSnapshot,
             WrongIndex = _wrongIndex,
+            Paused = _paused,
+            HasResumed = _hasResumed,
             Failure = _failure,
             MachineDeleted = _machineDeleted,
         };
@@ -125,6 +136,8 @@ internal sealed class CompletionSlot
         _hasSnapshotProgressed = false;
         _wantedSnapshot = WantedSnapshot.Unchanged;
         _wrongIndex = null;
+        _paused = null;
+        _hasResumed = false;
         _failure = null;
         _machineDeleted = null;
         return taken;

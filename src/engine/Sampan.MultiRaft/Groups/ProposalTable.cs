@@ -288,6 +288,14 @@ internal sealed class ProposalTable
         FailScratch(code, RequestOutcome.Unknown, message);
     }
 
+    /// <summary>Fails all commands because the state machine has paused. Their outcome is unknown.</summary>
+    public void FailCommands(StateRefusal refusal)
+    {
+        _scratch.Clear();
+        _scratch.AddRange(_bySequence.Values.Where(request => request.Kind == RequestKind.Propose));
+        FailScratch(refusal.Code, RequestOutcome.Unknown, refusal.Reason);
+    }
+
     private void FailScratch(RaftErrorCode code, RequestOutcome outcome, string message)
     {
         // Sorted, because the order of a dictionary must not affect a simulation.

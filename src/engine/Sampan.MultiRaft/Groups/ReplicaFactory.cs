@@ -67,6 +67,11 @@ internal sealed class ReplicaFactory
             recovery = ReplicaRecovery.From(found, [.. sound.Select(meta => new TakenSnapshot(meta, false))], machine);
             snapshotBytes = 0;
         }
+        else if (thrown is StorageFullException && machine.Machine is IGuardedStateMachine)
+        {
+            warnings.Add($"group {found.Group}: its snapshot is installed when the disk has space: {thrown.Message}");
+            recovery = recovery with { Applied = new LogId(0, machine.AppliedIndex) };
+        }
         else if (thrown is not null)
         {
             var failure = $"the state machine failed to install {recovery.Applied}: {thrown.Message}";
@@ -88,6 +93,11 @@ internal sealed class ReplicaFactory
         }
 
         host.Recovered(sound, RecoveredConfigurations.CommitOf(found));
+        if (thrown is StorageFullException full && recovery is { Install: { } later, Machine.Failure: null })
+        {
+            host.InstallLater(later, full);
+        }
+
         return host;
     }
 

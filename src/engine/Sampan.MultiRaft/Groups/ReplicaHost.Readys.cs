@@ -71,7 +71,8 @@ internal sealed partial class ReplicaHost
         _applies.Pump();
 
         // Objects that are freed while they are new cost the garbage collector little.
-        _cache.Evict(long.MaxValue, Math.Min(_core.ReplicatedIndex, _applies.Next - 1));
+        var handed = _applies.IsPaused ? ulong.MaxValue : _applies.Next - 1;
+        _cache.Evict(long.MaxValue, Math.Min(_core.ReplicatedIndex, handed));
     }
 
     /// <summary>Publishes the status for clients, if it changed.</summary>

@@ -19,7 +19,7 @@ namespace Sampan.MultiRaft.Groups;
 /// <remarks>
 /// The inputs of a round are collected first and reach the core in a fixed order: messages, completions, time,
 /// proposals, requests for the leader, reads. Then one <see cref="Ready"/> is taken and distributed. This file contains
-/// the inputs; the part Readys contains the output and the status.
+/// the inputs; the part Readys contains the output and the status, and the part Ends stops the replica.
 /// </remarks>
 internal sealed partial class ReplicaHost
 {
@@ -86,6 +86,7 @@ internal sealed partial class ReplicaHost
         _reads = new ReplicaReads(store, this, _core, _applies, state);
         _leaderRequests = new LeaderRequests(store, share, this, _core, _proposals, _peers, _reads);
         Hibernation = new GroupHibernation(store, share.Contacts, this, _core, _peers);
+        Pause = new ReplicaPause(store, this, _core);
         _watchers = new StatusWatchers(store.Completions);
         _descriptions = new MemberDescriptions(store, _core, Hibernation);
         Handle = new RaftGroup(
@@ -111,6 +112,9 @@ internal sealed partial class ReplicaHost
     /// <summary>The hibernation of the group.</summary>
     public GroupHibernation Hibernation { get; }
 
+    /// <summary>What it does while its state machine is paused.</summary>
+    public ReplicaPause Pause { get; }
+
     /// <summary>Its cached entries.</summary>
     public EntryCache Cache => _cache;
 
@@ -135,6 +139,16 @@ internal sealed partial class ReplicaHost
             _committedConfiguration = committed.Configuration;
             IsActive = true;
         }
+    }
+
+    /// <summary>The snapshot with which the core has started did not fit, so it is installed again later.</summary>
+    public void InstallLater(SnapshotMeta snapshot, StorageFullException cause)
+    {
+        Invariant.Holds(Queue is not null);
+        _store.SnapshotWorker.KeptLog(Group, snapshot.Last);
+        _applies.Uninstalled(snapshot);
+        Queue.Pause.InstallFailed(cause);
+        Queue.Pause.Update();
     }
 
     /// <summary>Whether it was removed from its group and must be deleted.</summary>
@@ -171,7 +185,7 @@ internal sealed partial class ReplicaHost
         _failure is null
             ? Instant.Min(
                 Instant.Min(Instant.Min(_core.NextDeadline, _notices.Due), _reads.Due),
-                Instant.Min(_leaderRequests.Due, _proposals.Due))
+                Instant.Min(Instant.Min(_leaderRequests.Due, _proposals.Due), Pause.Due))
             : Instant.Never;
 
     /// <summary>Entries up to here can be read from the log and may be removed from the cache.</summary>
@@ -305,6 +319,12 @@ internal sealed partial class ReplicaHost
             _notices.Needed(now);
         }
 
+        if (message.Kind == MessageKind.TimeoutNow && Pause.Refusal is not null)
+        {
+            // Otherwise paused replicas would pass the leadership to each other without end.
+            return;
+        }
+
         if (message.Entries.Count == 0 || !(_share.IsLogBehind || IsClosing))
         {
             _core.Step(message, now);
@@ -315,7 +335,7 @@ internal sealed partial class ReplicaHost
     public void Take(Completed completed, Instant now)
     {
         IsActive = true;
-        _applies.Applied(completed.AppliedEntriesReturned, completed.AppliedBytesReturned);
+        _applies.Applied(completed.AppliedIndex, completed.AppliedEntriesReturned, completed.AppliedBytesReturned);
         if (completed.Failure is var (reason, cause))
         {
             Fail(reason, cause);
@@ -338,6 +358,7 @@ internal sealed partial class ReplicaHost
             _statusDirty = true;
         }
 
+        TakePause(completed, now);
         foreach (var read in completed.Reads)
         {
             if (read.Peer == ReplicaId.None)
@@ -372,6 +393,7 @@ internal sealed partial class ReplicaHost
             IsActive = true;
             Hibernation.MayBegin(_descriptions.AreComplete && _leaderRequests.Due == Instant.Never, now);
             _proposals.Tick(now);
+            Pause.Tick(now);
             _core.Tick(now);
         }
     }
@@ -534,59 +556,22 @@ internal sealed partial class ReplicaHost
         _undurableBytes = bytes;
     }
 
-    /// <summary>The replica is deleted, and nothing follows.</summary>
-    public void Forget() => _watchers.End(Group);
-
-    /// <summary>Publishes why the store stopped.</summary>
-    public void End(string reason)
+    private void TakePause(Completed completed, Instant now)
     {
-        _failure ??= reason;
-        _statusDirty = true;
-        // The store has failed all open requests.
-        _watchers.Drop();
-        PublishStatus();
-    }
-
-    /// <summary>Stops the replica and fails all waiting requests.</summary>
-    public void Stop(RaftErrorCode code, string reason)
-    {
-        if (_core.Role == Role.Leader && _failure is null)
+        if (completed.Paused is { } paused)
         {
-            _share.Contacts.LeaderStopped();
+            _applies.Pause(paused);
+            _roundProposals.FailLocal(paused.Refusal);
         }
 
-        _isDestroyed |= code == RaftErrorCode.UnknownGroup;
-        _failure ??= reason;
-        CountUndurable();
-        _proposals.FailAll(code, reason);
-        _roundProposals.Stop(reason);
-        _leaderRequests.Stop(code, reason);
-        _reads.Fail(code, reason);
-        _applies.Stop(code, reason);
-        _snapshots.CancelAbandoned();
-        Invariant.Holds(Queue is not null);
-        _store.ApplyWorkers.Enqueue(new ApplyWork(Queue) { End = code });
-        _statusDirty = true;
-        PublishStatus();
-    }
-
-    /// <summary>Stops the replica because its state machine failed. The store continues.</summary>
-    public void Fail(string reason, Exception? cause = null)
-    {
-        if (_failure is null)
+        if (completed.HasResumed)
         {
-            _isFailed = true;
-            _store.Observer.OnGroupStopped($"group {Group} is stopped on this store: {reason}", cause);
-            Stop(RaftErrorCode.Poisoned, reason);
+            _applies.Resume();
+            Pause.End();
         }
-    }
-
-    /// <summary>Stops the replica because a recovery excluded the store (I-36).</summary>
-    public void GiveUp(string reason)
-    {
-        if (_failure is null)
+        else if (completed.Paused is { Refusal: var refusal })
         {
-            Stop(RaftErrorCode.Stopped, reason);
+            Pause.Begin(refusal, now);
         }
     }
 

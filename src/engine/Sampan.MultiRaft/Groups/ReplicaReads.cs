@@ -58,6 +58,11 @@ internal sealed class ReplicaReads
     /// <summary>Requests the read index for the linearizable reads of the round.</summary>
     public void Flush(Instant now)
     {
+        if (_host.Pause.Refusal is { } refusal)
+        {
+            Fail(refusal.Code, refusal.Reason);
+        }
+
         if (_round.Count == 0 || (_core.HasOpenReads && now < _collectingEnd))
         {
             return;

@@ -50,6 +50,12 @@ internal sealed class RoundProposals
     /// <summary>Adds a client's proposal, or refuses it.</summary>
     public void Add(PendingRequest request)
     {
+        if (_host.Pause.Refusal is { } refusal)
+        {
+            request.Fail(refusal.Code, RequestOutcome.NotApplied, refusal.Reason, _store.Completions);
+            return;
+        }
+
         if (_proposals.Count >= _store.Options.PendingProposalsMax)
         {
             request.Fail(
@@ -239,6 +245,18 @@ internal sealed class RoundProposals
         }
 
         _round.Clear();
+    }
+
+    /// <summary>The state machine has paused: all commands of this store's clients fail.</summary>
+    public void FailLocal(StateRefusal refusal)
+    {
+        foreach (var proposal in _round.Where(proposal => proposal.Local is not null))
+        {
+            Refuse(proposal, refusal.Code, refusal.Reason);
+        }
+
+        _round.RemoveAll(proposal => proposal.Local is not null);
+        _proposals.FailCommands(refusal);
     }
 
     private static Origin OriginAt(Origin first, int position) =>

@@ -150,6 +150,11 @@ internal sealed class HostCluster : IMachineSource
         }
 
         store.Machines[group] = machine;
+        if (store.IsGuarded)
+        {
+            return new GuardedListMachine(machine, store);
+        }
+
         return store.SaveEvery > 0 ? new DiskMachine(machine, store) : machine;
     }
 

@@ -50,6 +50,12 @@ internal sealed class HostUnderTest : IStateMachineFactory, ICommandCatalog, ISt
     /// </summary>
     public ulong SaveEvery { get; set; }
 
+    /// <summary>Whether its new state machines are of the kind <see cref="IGuardedStateMachine"/>.</summary>
+    public bool IsGuarded { get; set; }
+
+    /// <summary>Whether such a state machine pauses with its next entries.</summary>
+    public bool IsStorageBroken { get; set; }
+
     /// <summary>The group of this durable state machine; null for any group.</summary>
     public GroupId? DurableGroup { get; set; }
 
