@@ -54,4 +54,13 @@ public interface IFileSystem
     /// locked.
     /// </summary>
     IDisposable? TryLock(string path);
+
+    /// <summary>Reads the size and the free space of the disk that has a directory; null if that fails.</summary>
+    internal DiskUsage? ReadUsage(string directory) => null;
+
+    /// <summary>
+    /// Adds up the lengths of the files in a directory and below it. It opens no file, because closing a file would
+    /// release the locks that a database of this process holds on it. What it cannot read counts as 0.
+    /// </summary>
+    internal long CountBytes(string directory) => 0;
 }

@@ -1,3 +1,5 @@
+using System.IO.Enumeration;
+
 namespace Sampan.Io;
 
 /// <summary>
@@ -78,6 +80,43 @@ public sealed class OsFileSystem : IFileSystem
         Check(from);
         Check(to);
         return _system.TryLink(from, to);
+    }
+
+    /// <inheritdoc/>
+    DiskUsage? IFileSystem.ReadUsage(string directory)
+    {
+        try
+        {
+            return DiskUsage.Read(directory) is { TotalBytes: > 0 } usage ? usage : null;
+        }
+        catch (IOException)
+        {
+            return null;
+        }
+        catch (UnauthorizedAccessException)
+        {
+            return null;
+        }
+    }
+
+    /// <inheritdoc/>
+    long IFileSystem.CountBytes(string directory)
+    {
+        var options = new EnumerationOptions
+        {
+            RecurseSubdirectories = true,
+            AttributesToSkip = FileAttributes.ReparsePoint,
+        };
+        try
+        {
+            // A file that is deleted meanwhile has no length here, whereas FileInfo would throw.
+            return new FileSystemEnumerable<long>(
+                directory, static (ref entry) => entry.IsDirectory ? 0 : entry.Length, options).Sum();
+        }
+        catch (IOException)
+        {
+            return 0;
+        }
     }
 
     /// <inheritdoc/>

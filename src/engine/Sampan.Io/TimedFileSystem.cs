@@ -27,6 +27,12 @@ internal sealed class TimedFileSystem : IFileSystem
     public IFile Open(string path, FileOpenMode mode) => new TimedFile(_files.Open(path, mode), this);
 
     /// <inheritdoc/>
+    DiskUsage? IFileSystem.ReadUsage(string directory) => _files.ReadUsage(directory);
+
+    /// <inheritdoc/>
+    long IFileSystem.CountBytes(string directory) => _files.CountBytes(directory);
+
+    /// <inheritdoc/>
     public bool FileExists(string path) => _files.FileExists(path);
 
     /// <inheritdoc/>

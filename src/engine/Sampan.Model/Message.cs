@@ -30,7 +30,7 @@ public sealed class Message
     /// Append: the index of the entry before <see cref="Entries"/>. Vote, pre-vote and membership query: the sender's
     /// last index. Append response: the last index of the append; if it was rejected, the index of its previous entry.
     /// Read index response: the read index. Removed and member: the index of the configuration that lacks or contains
-    /// the receiver.
+    /// the receiver. Heartbeat: the first entry of the leader's log that a member needs; 0 if the leader does not say.
     /// </summary>
     public ulong Index { get; init; }
 

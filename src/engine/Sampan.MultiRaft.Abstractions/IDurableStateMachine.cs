@@ -31,4 +31,11 @@ public interface IDurableStateMachine : IStateMachine
     /// the group on this store.
     /// </summary>
     ulong DurableIndex { get; }
+
+    /// <summary>
+    /// Estimates how many bytes a member would receive with a snapshot. The log keeps the entries that a member lacks
+    /// until they are larger than this and than the last snapshot with the state. It is called at the start and before
+    /// each compaction, never at the same time as <see cref="IStateMachine.Apply"/>, and may use the disk.
+    /// </summary>
+    long MeasureState() => 0;
 }

@@ -9,6 +9,9 @@ internal sealed record StoreDependencies
     /// <summary>The log after its recovery.</summary>
     public required ILogStorage Log { get; init; }
 
+    /// <summary>The space of the log.</summary>
+    public required ILogSpace LogSpace { get; init; }
+
     /// <summary>The state that the log contained.</summary>
     public required RecoveredStore Recovered { get; init; }
 

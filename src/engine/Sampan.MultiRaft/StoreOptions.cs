@@ -114,7 +114,7 @@ public sealed record StoreOptions
     /// <summary>
     /// Bytes of entries after which the next snapshot is due, regardless of their number. With the entries behind the
     /// older snapshot, the log of a group has three times this size, or three times the size of its state if that is
-    /// larger.
+    /// larger. For a member that is behind, the log also keeps entries of up to the size of the state.
     /// </summary>
     public long SnapshotLogBytes { get; init; } = 256 * 1024 * 1024;
 

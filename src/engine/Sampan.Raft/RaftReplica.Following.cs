@@ -22,6 +22,7 @@ internal sealed partial class RaftReplica
     {
         OnLeaderContact(message.From);
         _follower.CommitAcknowledged(message);
+        _replication.NeededReported(message.Index);
         _follower.Answer(message, MessageKind.HeartbeatResponse, 0, Hibernation.Follow(message, IsBusy));
     }
 

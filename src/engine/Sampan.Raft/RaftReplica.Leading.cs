@@ -55,10 +55,7 @@ internal sealed partial class RaftReplica
         return isUnavailable ? ReadStatus.Unavailable : _reads.Request(out ticket);
     }
 
-    /// <summary>
-    /// Delivers entries that <see cref="Ready.Wanted"/> requested, without a gap; empty if they could not be read (for
-    /// example after a compaction). Late calls change nothing.
-    /// </summary>
+    /// <inheritdoc cref="Replication.EntriesAvailable"/>
     public void EntriesAvailable(ReplicaId peer, IndexRange range, ReadOnlySpan<Entry> entries)
     {
         if (FindFollower(peer) is { } member)

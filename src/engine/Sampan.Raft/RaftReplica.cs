@@ -147,6 +147,9 @@ internal sealed partial class RaftReplica
     /// <summary>The known leader, if any.</summary>
     public ReplicaId Leader => _state.Leader;
 
+    /// <summary>The index of the first entry in the log.</summary>
+    public ulong FirstIndex => _log.FirstIndex;
+
     /// <summary>The current commit index.</summary>
     public ulong CommitIndex => _log.Commit;
 
@@ -258,13 +261,13 @@ internal sealed partial class RaftReplica
         _history.CompactTo(_log.Base.Index);
     }
 
+    /// <inheritdoc cref="Replication.FindNeeded"/>
+    public NeededEntries? FindNeededEntries(ulong firstIndex) => _replication.FindNeeded(firstIndex);
+
     /// <summary>A snapshot of this store's state machine is durable and may be sent to followers.</summary>
     public void SnapshotTaken(SnapshotMeta meta) => _replication.SnapshotTaken(meta);
 
-    /// <summary>
-    /// The state machine keeps its state up to <paramref name="index"/> on disk, so the log can be compacted up to it.
-    /// Reported snapshots below <paramref name="firstSnapshotIndex"/> no longer exist.
-    /// </summary>
+    /// <inheritdoc cref="Replication.StateDurable"/>
     public void StateDurable(ulong index, ulong firstSnapshotIndex) =>
         _replication.StateDurable(index, firstSnapshotIndex);
 

@@ -7,7 +7,7 @@ namespace Sampan.Store;
 /// <summary>
 /// Keeps preallocated segments of the log ready, so that an append never has to create one. Each round does one step.
 /// The worker checks the log at regular intervals, because the log does not notify it. On a full disk it checks less
-/// often, because each attempt briefly uses the remaining space.
+/// often, because each attempt briefly uses the remaining space. It also measures the free space.
 /// </summary>
 internal sealed class PreallocationWorker : IWorker
 {
@@ -20,18 +20,24 @@ internal sealed class PreallocationWorker : IWorker
     // A log is busy for this long after it has grown by a segment.
     private static readonly TimeSpan _busyTime = TimeSpan.FromSeconds(10);
 
+    private static readonly TimeSpan _measureInterval = TimeSpan.FromSeconds(1);
+
     private readonly SegmentedLog _log;
+    private readonly LogSpace _space;
     private readonly TimeProvider _time;
     private readonly TimeSpan _interval;
     private readonly IStoreEvents _events;
     private bool _wasFull;
     private int _segmentCount;
     private Instant _busyUntil;
+    private Instant _measureAt;
 
     /// <summary>Creates a worker that checks the log once per interval.</summary>
-    public PreallocationWorker(SegmentedLog log, TimeProvider time, TimeSpan interval, IStoreEvents events)
+    public PreallocationWorker(
+        SegmentedLog log, LogSpace space, TimeProvider time, TimeSpan interval, IStoreEvents events)
     {
         _log = log;
+        _space = space;
         _time = time;
         _interval = interval;
         _events = events;
@@ -48,6 +54,12 @@ internal sealed class PreallocationWorker : IWorker
         (_busyUntil, _segmentCount) = (count > _segmentCount ? Now.After(_busyTime) : _busyUntil, count);
         var status = _log.Preallocate(Now < _busyUntil && !_log.MustSpareRoom ? BusySurplusMax : 0);
         Report();
+        if (_measureAt <= Now)
+        {
+            _measureAt = Now.After(_measureInterval);
+            _space.Measure();
+        }
+
         return status switch
         {
             PreallocationStatus.Working => Instant.Zero,

@@ -41,11 +41,7 @@ public static class StoreBuilder
         var isBuilt = false;
         try
         {
-            var options = parts.Options with
-            {
-                Incarnation = directory.Identity.Incarnation,
-                Boot = DeriveBoot(parts),
-            };
+            var options = parts.Options with { Incarnation = directory.Identity.Incarnation, Boot = DeriveBoot(parts) };
             logOptions = logOptions with { Owner = options.Incarnation, MustExist = directory.IsComplete };
             logOptions = logOptions with { PreallocatesFirst = directory.IsComplete || parts.PreallocatesFirst };
             log = SegmentedLog.Open(parts.Files, directory.LogPath, logOptions, out var recovered);
@@ -58,9 +54,11 @@ public static class StoreBuilder
             var snapshots = new SnapshotStorage(parts.Files, directory.SnapshotPath);
             var replicas = recovered.Groups.Where(group => group.Replica != ReplicaId.None);
             snapshots.DeleteOthers([.. replicas.Select(group => group.Group)]);
+            var space = new LogSpace(log, parts.Files, directory.LogPath);
             var leaves = new StoreDependencies
             {
                 Log = parts.LogTap?.Attach(log, recovered) ?? log,
+                LogSpace = space,
                 Recovered = recovered,
                 Snapshots = snapshots,
                 Transport = parts.Transport,
@@ -73,7 +71,7 @@ public static class StoreBuilder
                 Observer = parts.Events,
             };
             var store = new MultiRaftStore(options, parts.Threads, leaves);
-            var preallocated = new PreallocationWorker(log, parts.Time, options.HeartbeatInterval, parts.Events);
+            var preallocated = new PreallocationWorker(log, space, parts.Time, options.HeartbeatInterval, parts.Events);
             parts.Runner.Add(preallocated, preallocated.Name);
             isBuilt = true;
             return new BuiltStore(store, log, directory, recovered) { HasSnapshot = snapshots.HasStateAt };

@@ -3,7 +3,10 @@ using Sampan.MultiRaft.Abstractions;
 
 namespace Sampan.Durability;
 
-/// <summary>Builds the directory with the state of a snapshot. The current state stays as it is.</summary>
+/// <summary>
+/// Prepares the directory with the state of a snapshot. That is the checkpoint itself, so the disk needs no space for a
+/// second copy. Only a backup, and a checkpoint that is being sent, are copied. The current state stays as it is.
+/// </summary>
 internal sealed class CheckpointCopy(StateFolder folder, ISnapshotSource snapshot)
 {
     private readonly byte[] _buffer = new byte[HashedFile.PartBytes];
@@ -11,31 +14,73 @@ internal sealed class CheckpointCopy(StateFolder folder, ISnapshotSource snapsho
     private long _contentsOffset;
 
     /// <summary>
-    /// Fills <see cref="StateFolder.NextPath"/> and syncs it. Throws a <see cref="StorageDamagedException"/> if a file
-    /// is missing or wrong.
+    /// Prepares <see cref="StateFolder.Replace"/>. Throws a <see cref="StorageDamagedException"/> if a file is missing
+    /// or wrong, and a <see cref="StorageFullException"/> if a copy does not fit. Both methods can be called again if
+    /// the installation fails later.
     /// </summary>
     public void Run()
     {
         var list = CheckpointList.Read(snapshot) ?? throw new InvalidDataException(
             "The snapshot is not one of a state on disk. A group cannot change how it stores its state, so add a new "
             + "group, and copy the data with commands.");
-        _files.DeleteDirectory(folder.NextPath);
-        folder.EnsureDirectory(folder.NextPath);
+        var id = new CheckpointId(snapshot.Meta.Last.Index, list.Token);
+        folder.Unclaim();
         try
         {
-            Fill(list);
+            if (CheckpointList.HasContents(snapshot) || !folder.TryClaim(id))
+            {
+                Copy(list, folder.PathOf(id));
+            }
+            else if (!folder.HasAdopted(id))
+            {
+                Verify(list, folder.PathOf(id));
+            }
         }
-        catch
+        catch (Exception failure)
         {
             // The log must not lack the space until the next start.
+            folder.Unclaim();
             _files.DeleteDirectory(folder.NextPath);
+            if (failure is FileSystemException { Failure: FileFailure.NoSpace })
+            {
+                throw new StorageFullException(failure.Message, failure);
+            }
+
             throw;
         }
     }
 
-    private void Fill(CheckpointList list)
+    private void Verify(CheckpointList list, string checkpoint)
     {
-        var checkpoint = folder.PathOf(new CheckpointId(snapshot.Meta.Last.Index, list.Token));
+        foreach (var listed in list.Files)
+        {
+            var path = Path.Combine(checkpoint, listed.Name);
+            RequireFile(path);
+            if (listed.IsImmutable)
+            {
+                continue;
+            }
+
+            using var file = new HashedFile(_files, path, FileOpenMode.Read);
+            while (!file.Read(_buffer).IsEmpty)
+            {
+                // Reading computes the hash.
+            }
+
+            file.Require(listed);
+        }
+
+        // An interrupted transfer can have left a part of a file that was linked later.
+        foreach (var name in _files.List(checkpoint).Where(name => !CheckpointList.IsName(name)))
+        {
+            _files.DeleteFile(Path.Combine(checkpoint, name));
+        }
+    }
+
+    private void Copy(CheckpointList list, string checkpoint)
+    {
+        _files.DeleteDirectory(folder.NextPath);
+        folder.EnsureDirectory(folder.NextPath);
         foreach (var file in list.Files)
         {
             if (CheckpointList.HasContents(snapshot))
@@ -51,13 +96,17 @@ internal sealed class CheckpointCopy(StateFolder folder, ISnapshotSource snapsho
         folder.Sync(folder.NextPath);
     }
 
-    private void Take(CheckpointFile listed, string path)
+    private void RequireFile(string path)
     {
         if (!_files.FileExists(path))
         {
             throw new StorageDamagedException($"{path} is missing");
         }
+    }
 
+    private void Take(CheckpointFile listed, string path)
+    {
+        RequireFile(path);
         if (!listed.IsImmutable || !_files.TryLink(path, Path.Combine(folder.NextPath, listed.Name)))
         {
             using var source = _files.Open(path, FileOpenMode.Read);

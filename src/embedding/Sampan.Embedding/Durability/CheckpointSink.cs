@@ -8,7 +8,8 @@ namespace Sampan.Durability;
 /// has, and then requests the file. Snapshot worker only.
 /// </summary>
 /// <remarks>
-/// Only a part file is ever written. A file with its final name can be a link to a file of the running state.
+/// Only a part file is ever written. A file with its final name can be a link to a file of the running state. Only
+/// immutable files are linked, because any checkpoint can become the state, which then changes the other files.
 /// </remarks>
 internal sealed class CheckpointSink : IAttachedSink
 {
@@ -106,9 +107,7 @@ internal sealed class CheckpointSink : IAttachedSink
 
     private HashedFile OpenNext()
     {
-        _candidates ??= new Queue<string>(_folder.ListCheckpoints().Where(id => id != _id).Select(_folder.PathOf)
-            .Concat(Current.IsImmutable ? [_folder.StatePath] : [])
-            .Select(directory => Path.Combine(directory, Current.Name)));
+        _candidates ??= new Queue<string>(Current.IsImmutable ? FindCandidates() : []);
         var isLocal = _files.FileExists(FinalPath);
         while (!isLocal && _candidates.TryDequeue(out var candidate))
         {
@@ -119,6 +118,9 @@ internal sealed class CheckpointSink : IAttachedSink
         var path = isLocal ? FinalPath : PartPath;
         return new HashedFile(_files, path, _files.FileExists(path) ? FileOpenMode.ReadWrite : FileOpenMode.CreateNew);
     }
+
+    private IEnumerable<string> FindCandidates() => _folder.ListCheckpoints().Where(id => id != _id)
+        .Select(_folder.PathOf).Append(_folder.StatePath).Select(directory => Path.Combine(directory, Current.Name));
 
     // The state or the job that deletes checkpoints can remove the file at any time.
     private bool HasLength(string candidate)

@@ -14,12 +14,20 @@ internal sealed class CheckpointSource : IAttachedSource
     private readonly Dictionary<string, CheckpointFile> _listed;
     private (string Name, HashedFile File)? _verified;
 
-    /// <summary>Keeps a checkpoint until it is disposed.</summary>
+    /// <summary>
+    /// Keeps a checkpoint until it is disposed. Throws a <see cref="StorageDamagedException"/> if the checkpoint has
+    /// become the state, so that the leader takes a new one.
+    /// </summary>
     public CheckpointSource(StateFolder folder, ulong index, CheckpointList list)
     {
         _folder = folder;
         _id = new CheckpointId(index, list.Token);
         _listed = list.Files.ToDictionary(file => file.Name, StringComparer.Ordinal);
+        if (!folder.Files.DirectoryExists(folder.PathOf(_id)))
+        {
+            throw new StorageDamagedException($"the checkpoint {_id} no longer exists");
+        }
+
         folder.Pin(_id);
     }
 

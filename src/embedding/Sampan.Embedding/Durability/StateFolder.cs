@@ -1,5 +1,6 @@
 using Sampan.Io;
 using Sampan.Model;
+using Sampan.MultiRaft.Abstractions;
 
 namespace Sampan.Durability;
 
@@ -12,11 +13,15 @@ internal sealed class StateFolder
     private readonly string _dataPath;
     private readonly string _path;
 
-    // Guards the field below. A directory gets and loses its name only while the lock is held.
+    // Guards the fields below. A directory gets and loses its name only while the lock is held.
     private readonly Lock _gate = new();
 
     // The number of users of each checkpoint.
     private readonly Dictionary<CheckpointId, int> _pins = [];
+
+    // The checkpoint that becomes the state with the next replacement, and the one that has become it with the last.
+    private CheckpointId? _claimed;
+    private CheckpointId? _adopted;
 
     /// <summary>Opens the directory, and deletes what an interrupted installation or deletion has left.</summary>
     public StateFolder(IFileSystem files, string dataPath, GroupId group)
@@ -43,7 +48,7 @@ internal sealed class StateFolder
     /// <summary>The directory of the state.</summary>
     public string StatePath => Path.Combine(_path, StateName);
 
-    /// <summary>The directory in which a snapshot is installed.</summary>
+    /// <summary>The directory in which a snapshot is installed whose files must be copied.</summary>
     public string NextPath => Path.Combine(_path, "next");
 
     /// <summary>The index of the last commit of the state. Other threads may see it late.</summary>
@@ -97,20 +102,83 @@ internal sealed class StateFolder
         Files.SyncDirectory(_path);
     }
 
-    /// <summary>Replaces the closed state with <see cref="NextPath"/>.</summary>
+    /// <summary>Returns the size of the state's files. It uses the disk, but opens no file.</summary>
+    public long MeasureState() => Files.CountBytes(StatePath);
+
+    /// <summary>
+    /// Reserves a checkpoint for <see cref="Replace"/>, in the place of an earlier one. Returns false, and reserves
+    /// nothing, if a transfer uses the checkpoint.
+    /// </summary>
+    public bool TryClaim(CheckpointId id)
+    {
+        lock (_gate)
+        {
+            _claimed = _pins.GetValueOrDefault(id) == 0 ? id : null;
+            return _claimed is not null;
+        }
+    }
+
+    /// <summary>Ends the reservation of <see cref="TryClaim"/>.</summary>
+    public void Unclaim()
+    {
+        lock (_gate)
+        {
+            _claimed = null;
+        }
+    }
+
+    /// <summary>Whether the last <see cref="Replace"/> has made a checkpoint the state.</summary>
+    public bool HasAdopted(CheckpointId id)
+    {
+        lock (_gate)
+        {
+            return _adopted == id && !Files.DirectoryExists(PathOf(id));
+        }
+    }
+
+    /// <summary>Replaces the closed state with the claimed checkpoint, or else with <see cref="NextPath"/>.</summary>
+    /// <remarks>
+    /// Why a crash loses nothing: 1. The old state loses its name. A start then finds no state, and installs the
+    /// snapshot again, whose checkpoint is unchanged. 2. One atomic rename ends the checkpoint and begins the state. A
+    /// start then finds the state at the position of the snapshot, and installs nothing. 3. Both renames are durable
+    /// before the state is opened, so no file of a checkpoint changes.
+    /// </remarks>
     public void Replace()
     {
-        SetStateAside(Files, _path);
-        Files.Rename(NextPath, StatePath);
+        CheckpointId? claimed;
+        lock (_gate)
+        {
+            claimed = _claimed;
+        }
+
+        if (claimed is not { } id || !HasAdopted(id))
+        {
+            SetStateAside(Files, _path);
+            lock (_gate)
+            {
+                Files.Rename(claimed is { } source ? PathOf(source) : NextPath, StatePath);
+                _adopted = claimed;
+            }
+        }
+
+        Unclaim();
         Files.SyncDirectory(_path);
         Files.DeleteDirectory(Path.Combine(_path, OldName));
     }
 
-    /// <summary>Keeps a checkpoint, which may not exist yet, until <see cref="Unpin"/>.</summary>
+    /// <summary>
+    /// Keeps a checkpoint, which may not exist yet, until <see cref="Unpin"/>. Throws a
+    /// <see cref="StorageDamagedException"/>, which ends a transfer, if the checkpoint is becoming the state.
+    /// </summary>
     public void Pin(CheckpointId id)
     {
         lock (_gate)
         {
+            if (_claimed == id)
+            {
+                throw new StorageDamagedException($"the checkpoint {id} is being installed");
+            }
+
             _pins[id] = _pins.GetValueOrDefault(id) + 1;
         }
     }

@@ -129,4 +129,16 @@ internal sealed class ApplyQueue
 
     /// <summary>Whether it is in the list of queues whose work waits for more.</summary>
     public bool IsDelayed { get; set; }
+
+    /// <summary>Estimates the size of the state. If the state machine fails, its last snapshot counts.</summary>
+    public long MeasureState()
+    {
+        var bytes = 0L;
+        if (Machine is IDurableStateMachine machine && !IsFailed)
+        {
+            MachineCall.Try(machine, durable => bytes = durable.MeasureState());
+        }
+
+        return Math.Max(bytes, SnapshotBytes);
+    }
 }

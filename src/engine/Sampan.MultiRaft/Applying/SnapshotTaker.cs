@@ -268,8 +268,11 @@ internal sealed class SnapshotTaker
         if (queue.Positions.Reached(durableIndex) is { } position)
         {
             queue.IsSnapshotUnderWay = true;
-            var isFinal = queue.Positions.IsFinal(position);
-            _snapshotWorker.Take(new SnapshotJob(queue, new DurableStateWriter(), position, []) { IsFinal = isFinal });
+            _snapshotWorker.Take(new SnapshotJob(queue, new DurableStateWriter(), position, [])
+            {
+                IsFinal = queue.Positions.IsFinal(position),
+                StateBytes = queue.MeasureState(),
+            });
         }
 
         return null;

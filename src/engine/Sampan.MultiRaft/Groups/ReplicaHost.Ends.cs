@@ -38,6 +38,7 @@ internal sealed partial class ReplicaHost
         _reads.Fail(code, reason);
         _applies.Stop(code, reason);
         _snapshots.CancelAbandoned();
+        _snapshots.Compaction.Stop();
         Invariant.Holds(Queue is not null);
         _store.ApplyWorkers.Enqueue(new ApplyWork(Queue) { End = code });
         _statusDirty = true;

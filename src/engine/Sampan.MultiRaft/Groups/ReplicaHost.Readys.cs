@@ -27,6 +27,7 @@ internal sealed partial class ReplicaHost
         }
 
         _snapshots.TakeWanted();
+        _snapshots.Compaction.Continue(now);
         var budget = new ReadyBudget(
             Math.Max(capacity, 0),
             (int)Math.Clamp(_applies.Budget, 0, int.MaxValue),

@@ -79,7 +79,7 @@ internal sealed partial class ReplicaHost
         _cache = new EntryCache(share.Caches);
         _proposals = new ProposalTable(store.Completions, share.Sequences);
         _core = new RaftReplica(options, state, _cache, prng, store.Clock.Now);
-        _snapshots = new ReplicaSnapshots(store, this, _core);
+        _snapshots = new ReplicaSnapshots(store, share, this, _core);
         _applies = new ApplyFeed(store, this, _core, _proposals, share.ApplyBudget, state.AppliedIndex + 1);
         _peers = new GroupPeers(_core);
         _roundProposals = new RoundProposals(store, share, this, _core, _proposals, _peers, _applies);
@@ -185,7 +185,9 @@ internal sealed partial class ReplicaHost
         _failure is null
             ? Instant.Min(
                 Instant.Min(Instant.Min(_core.NextDeadline, _notices.Due), _reads.Due),
-                Instant.Min(Instant.Min(_leaderRequests.Due, _proposals.Due), Pause.Due))
+                Instant.Min(
+                    Instant.Min(_leaderRequests.Due, _proposals.Due),
+                    Instant.Min(Pause.Due, _snapshots.Compaction.Due)))
             : Instant.Never;
 
     /// <summary>Entries up to here can be read from the log and may be removed from the cache.</summary>

@@ -2,7 +2,6 @@ using Sampan.Base;
 using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.MultiRaft.Applying;
-using Sampan.MultiRaft.Logs;
 using Sampan.MultiRaft.Snapshots;
 using Sampan.MultiRaft.Stores;
 using Sampan.Raft;
@@ -13,7 +12,7 @@ namespace Sampan.MultiRaft.Groups;
 /// Manages the snapshots of a replica: received ones, local ones and the log compaction that they allow, and those that
 /// members wait for.
 /// </summary>
-internal sealed class ReplicaSnapshots : IRecordWaiter
+internal sealed class ReplicaSnapshots
 {
     private readonly StoreWorkers _store;
     private readonly ReplicaHost _host;
@@ -21,7 +20,6 @@ internal sealed class ReplicaSnapshots : IRecordWaiter
     private readonly SnapshotSends _sends = new();
     private SnapshotMeta? _older;
     private SnapshotMeta? _newer;
-    private ulong _compactedTo;
 
     // Last index of the newest snapshot that was accepted or whose marker is being written. Two snapshots that are
     // written at the same time may finish in any order, and the log keeps the last two markers.
@@ -34,12 +32,16 @@ internal sealed class ReplicaSnapshots : IRecordWaiter
     private ulong _askedIndex;
 
     /// <summary>Creates it without snapshots.</summary>
-    public ReplicaSnapshots(StoreWorkers store, ReplicaHost host, RaftReplica core)
+    public ReplicaSnapshots(StoreWorkers store, WorkerShare share, ReplicaHost host, RaftReplica core)
     {
         _store = store;
         _host = host;
         _core = core;
+        Compaction = new LogCompaction(store, share.Worker, host, core);
     }
+
+    /// <summary>The compaction of the log.</summary>
+    public LogCompaction Compaction { get; }
 
     /// <summary>Whether the state machine freezes or writes a snapshot that a member waits for.</summary>
     public bool IsTakingWanted { get; private set; }
@@ -49,13 +51,19 @@ internal sealed class ReplicaSnapshots : IRecordWaiter
     {
         _newer = snapshots.Count > 0 ? snapshots[^1] : null;
         _older = snapshots.Count > 1 ? snapshots[^2] : null;
-    }
+        if (_older is not { Last.Index: var index } || _newer is null || index > _core.AppliedIndex)
+        {
+            return;
+        }
 
-    /// <inheritdoc/>
-    public void RecordDurable(StoreRecord record)
-    {
-        Invariant.Holds(record.Kind == StoreRecordKind.CompactionMark);
-        _host.Mailbox.Complete(_host.Slot, record.CompactedTo.Index + 1, static (slot, first) => slot.Compacted(first));
+        // The log may have kept entries for a member, and a group at rest takes no further snapshot.
+        var margin = Math.Min(_store.Options.CompactionMarginEntries, _newer.Last.Index - index);
+        if (index >= _core.FirstIndex + margin)
+        {
+            Invariant.Holds(_host.Queue is not null);
+            _core.StateDurable(index, firstSnapshotIndex: 0);
+            AllowCompaction(_older, margin, _host.Queue.MeasureState());
+        }
     }
 
     /// <summary>Processes the completions of the snapshot worker.</summary>
@@ -179,7 +187,7 @@ internal sealed class ReplicaSnapshots : IRecordWaiter
             _core.SnapshotTaken(taken.Meta);
         }
 
-        CompactBehind(taken.Meta, taken.IsFinal ? 0 : _store.Options.CompactionMarginEntries);
+        CompactBehind(taken);
         if (!taken.HasState)
         {
             _core.StateDurable(taken.Meta.Last.Index, _older?.Last.Index ?? 0);
@@ -187,13 +195,13 @@ internal sealed class ReplicaSnapshots : IRecordWaiter
     }
 
     /// <summary>
-    /// Compacts the log to the older of two local snapshots, less a margin for followers that lag a little (E3), but
-    /// never below that snapshot's configuration, which is then in force at the new base (I-30). The margin ends at the
-    /// snapshot before that, because the bytes between two snapshots are limited and entries may be large.
+    /// Allows a compaction to the older of two local snapshots (I-30), less a margin for followers that lag a little
+    /// (E3). The margin ends at that snapshot's configuration, which is then in force at the new base. It also ends at
+    /// the snapshot before that, because the bytes between two snapshots are limited and entries may be large.
     /// </summary>
-    private void CompactBehind(SnapshotMeta taken, ulong marginMax)
+    private void CompactBehind(TakenSnapshot taken)
     {
-        if (_newer is not null && taken.Last.Index <= _newer.Last.Index)
+        if (_newer is not null && taken.Meta.Last.Index <= _newer.Last.Index)
         {
             // It replaced a damaged snapshot, or a received one was accepted in the meantime.
             return;
@@ -201,28 +209,19 @@ internal sealed class ReplicaSnapshots : IRecordWaiter
 
         var before = _older?.Last.Index ?? 0;
         _older = _newer;
-        _newer = taken;
-        var margin = Math.Min(marginMax, (_older?.Last.Index ?? 0) - before);
-        if (_older is null || _older.Last.Index <= margin)
+        _newer = taken.Meta;
+        if (_older is not null)
         {
-            return;
+            var marginMax = taken.IsFinal ? 0 : _store.Options.CompactionMarginEntries;
+            AllowCompaction(_older, Math.Min(marginMax, _older.Last.Index - before), taken.StateBytes);
         }
+    }
 
-        var known = _older.Configuration.Index;
-        var index = Math.Max(_older.Last.Index - margin, known);
-        if (index > _compactedTo && _core.TryGetTerm(index, out var term))
+    private void AllowCompaction(SnapshotMeta older, ulong margin, long stateBytes)
+    {
+        if (older.Last.Index > margin)
         {
-            Invariant.Holds(index <= _older.Last.Index, index, _older.Last.Index);
-            Invariant.Holds(_core.ConfigurationAt(index).Index == known, _core.ConfigurationAt(index).Index, known);
-            _compactedTo = index;
-            _store.LogWriter.Enqueue(
-                new StoreRecord
-                {
-                    Kind = StoreRecordKind.CompactionMark,
-                    Group = _host.Group,
-                    CompactedTo = new LogId(term, index),
-                },
-                this);
+            Compaction.Allow(Math.Max(older.Last.Index - margin, older.Configuration.Index), stateBytes);
         }
     }
 

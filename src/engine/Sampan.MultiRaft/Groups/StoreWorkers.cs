@@ -45,6 +45,7 @@ internal sealed class StoreWorkers
             ]);
         Views = new ViewReader(dependencies.DiskReads ?? dependencies.Completions, dependencies.Completions);
         Contacts = new ContactSummary(threads.GroupWorkers);
+        Kept = new KeptEntries(threads.GroupWorkers);
         Commands = new CommandCheck(dependencies.Machines);
         Identity = new IdentityWorker(options, dependencies, LogWriter, Clock);
     }
@@ -75,6 +76,12 @@ internal sealed class StoreWorkers
 
     /// <summary>What the group workers know of the other stores.</summary>
     public ContactSummary Contacts { get; }
+
+    /// <summary>The entries that the logs keep for members.</summary>
+    public KeptEntries Kept { get; }
+
+    /// <summary>The space of the log.</summary>
+    public ILogSpace LogSpace => _dependencies.LogSpace;
 
     /// <summary>Refuses commands that a member does not know.</summary>
     public CommandCheck Commands { get; }

@@ -22,7 +22,11 @@ internal sealed class WorkerShare
         Sequences = new ProposalSequences(worker, workers);
         Contacts = new StoreContacts(worker, contacts, options);
         Pool = pool;
+        Worker = worker;
     }
+
+    /// <summary>The number of the group worker.</summary>
+    public int Worker { get; }
 
     /// <summary>Contact with the other stores, for groups that hibernate.</summary>
     public StoreContacts Contacts { get; }

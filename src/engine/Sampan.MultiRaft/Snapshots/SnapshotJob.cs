@@ -36,6 +36,9 @@ internal sealed class SnapshotJob
     /// <inheritdoc cref="TakenSnapshot.IsFinal"/>
     public bool IsFinal { get; init; }
 
+    /// <summary>The size of a state that it does not contain.</summary>
+    public long StateBytes { get; init; }
+
     /// <summary>Its size after completion.</summary>
     public long LengthBytes { get; set; }
 

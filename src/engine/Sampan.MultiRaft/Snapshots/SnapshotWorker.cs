@@ -365,7 +365,11 @@ internal sealed class SnapshotWorker : IWorker, IRecordWaiter
         Delete(record.Group, _register.Marked(record.Group, record.Snapshot.Last));
         job.Queue.Host.Mailbox.Complete(
             job.Queue.Host.Slot,
-            new TakenSnapshot(job.Meta, job.HasState) { IsFinal = job.IsFinal },
+            new TakenSnapshot(job.Meta, job.HasState)
+            {
+                IsFinal = job.IsFinal,
+                StateBytes = job.HasState ? job.LengthBytes : job.StateBytes,
+            },
             static (slot, taken) => slot.SnapshotTaken(taken));
         if (job.HasState)
         {

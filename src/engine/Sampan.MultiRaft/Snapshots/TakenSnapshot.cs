@@ -9,4 +9,7 @@ internal readonly record struct TakenSnapshot(SnapshotMeta Meta, bool HasState)
 {
     /// <summary>Whether it is at the end of a quiet log, which then keeps no entries for followers that lag.</summary>
     public bool IsFinal { get; init; }
+
+    /// <summary>The size of the state; 0 if it is unknown.</summary>
+    public long StateBytes { get; init; }
 }

@@ -60,6 +60,11 @@ internal sealed class MemberProgress
     /// </summary>
     public ulong? JoinIndex { get; set; }
 
+    /// <summary>
+    /// The index of the snapshot that the member gets or has got, until it has caught up behind it; 0 otherwise.
+    /// </summary>
+    public ulong CatchUpIndex { get; set; }
+
     /// <summary>The last commit index sent to the member.</summary>
     public ulong CommitSent { get; set; }
 
@@ -163,6 +168,7 @@ internal sealed class MemberProgress
     {
         State = ProgressState.Snapshot;
         PendingSnapshotIndex = index;
+        CatchUpIndex = index;
         IsProbeSent = false;
         _inflights.Clear();
     }

@@ -3,7 +3,7 @@ using Sampan.Model;
 
 namespace Sampan.Raft.Progress;
 
-/// <content>The snapshots that members need (dissertation, 5).</content>
+/// <content>The snapshots that members need, and the entries behind them (dissertation, 5).</content>
 internal sealed partial class Replication
 {
     /// <summary>
@@ -27,6 +27,44 @@ internal sealed partial class Replication
         }
     }
 
+    /// <summary>Takes the <see cref="Message.Index"/> of a heartbeat.</summary>
+    public void NeededReported(ulong index)
+    {
+        if (index != _reportedIndex)
+        {
+            // A new leader reports the start of its own log for an absent member, which may need only later entries.
+            _reportedIndex = index;
+            _neededIndex = index == 0 ? 0 : Math.Max(index, _log.FirstIndex);
+        }
+    }
+
+    /// <summary>
+    /// Finds the member that is furthest behind, among those that need no entry before <paramref name="firstIndex"/>;
+    /// null if there is none. A follower knows only the one that its leader has reported.
+    /// </summary>
+    public NeededEntries? FindNeeded(ulong firstIndex)
+    {
+        if (!_state.IsLeader)
+        {
+            // Until a leader reports, any entry may be needed.
+            var reported = _reportedIndex is null ? _log.FirstIndex : _neededIndex;
+            return reported >= firstIndex ? new NeededEntries(reported, FollowSnapshot: false) : null;
+        }
+
+        NeededEntries? lowest = null;
+        foreach (var member in Tracker.Members)
+        {
+            var index = FirstNeededBy(member);
+            var isLowest = index >= firstIndex && index < (lowest?.FirstIndex ?? ulong.MaxValue);
+            if (isLowest && member.Replica != _options.Replica)
+            {
+                lowest = new NeededEntries(index, FollowSnapshot: member.CatchUpIndex > 0);
+            }
+        }
+
+        return lowest;
+    }
+
     /// <summary>A snapshot of this store's state machine can be sent.</summary>
     public void SnapshotTaken(SnapshotMeta meta)
     {
@@ -38,8 +76,8 @@ internal sealed partial class Replication
     }
 
     /// <summary>
-    /// The state machine keeps its state up to an index on disk. Snapshots below
-    /// <paramref name="firstSnapshotIndex"/> no longer exist.
+    /// The state machine keeps its state up to an index on disk, so the log can be compacted up to it. Snapshots
+    /// below <paramref name="firstSnapshotIndex"/> no longer exist.
     /// </summary>
     public void StateDurable(ulong index, ulong firstSnapshotIndex)
     {
@@ -59,6 +97,7 @@ internal sealed partial class Replication
             return;
         }
 
+        member.CatchUpIndex = succeeded ? member.CatchUpIndex : 0;
         member.BecomeProbe(succeeded ? member.PendingSnapshotIndex + 1 : member.Match + 1);
         // After a success, the acknowledgment follows; after a failure, the next answered heartbeat triggers another
         // attempt.
@@ -106,6 +145,14 @@ internal sealed partial class Replication
             Snapshot = Snapshot,
             Stamp = _state.Now,
         });
+    }
+
+    private ulong FirstNeededBy(MemberProgress member)
+    {
+        var known = Math.Max(Math.Max(member.Match, member.CatchUpIndex), member.JoinIndex ?? 0);
+
+        // A member that has acknowledged nothing in this term needs at least the entries behind its last probe.
+        return known > 0 ? known + 1 : Math.Min(member.Next, _neededIndex);
     }
 
     private bool HasSnapshotFor(MemberProgress member) =>

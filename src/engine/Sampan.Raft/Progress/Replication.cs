@@ -25,6 +25,12 @@ internal sealed partial class Replication
     // The last index up to which the state machine is known to keep its state on disk; 0 if it does not.
     private ulong _durableStateIndex;
 
+    // What the last heartbeat of another leader has reported as needed; null before the first one.
+    private ulong? _reportedIndex;
+
+    // The first entry that a member may need, as far as this replica has not heard from that member itself.
+    private ulong _neededIndex;
+
     /// <summary>A replication without members.</summary>
     public Replication(ReplicaOptions options, RoleState state, RaftLog log, Outbox outbox)
     {
@@ -53,6 +59,8 @@ internal sealed partial class Replication
     /// </summary>
     public void BecomeLeader(Configuration configuration, Configuration committed)
     {
+        _neededIndex = Math.Max(_neededIndex, _log.FirstIndex);
+        _reportedIndex = null;
         Tracker.Clear();
         Tracker.Adopt(configuration, _log.LastIndex + 1, _state.Now, leaving: committed);
         HeartbeatDue = _state.Now.After(_options.HeartbeatInterval);
@@ -129,6 +137,7 @@ internal sealed partial class Replication
     /// </summary>
     public void SendHeartbeats(ulong round, bool isHibernation = false)
     {
+        var neededIndex = FindNeeded(_log.FirstIndex)?.FirstIndex ?? _log.LastIndex + 1;
         foreach (var member in Tracker.Members)
         {
             if (member.Replica == _options.Replica)
@@ -145,6 +154,7 @@ internal sealed partial class Replication
                 From = _options.Replica,
                 To = member.Replica,
                 Term = _state.Term,
+                Index = neededIndex,
                 Commit = committed.Index,
                 LogTerm = committed.Term,
                 Round = round,
@@ -186,7 +196,10 @@ internal sealed partial class Replication
         _wanted.Clear();
     }
 
-    /// <summary>Processes entries that were read for a member; empty if they could not be read.</summary>
+    /// <summary>
+    /// Delivers entries that <see cref="Ready.Wanted"/> requested, without a gap; empty if they could not be read (for
+    /// example after a compaction). Late calls change nothing.
+    /// </summary>
     public void EntriesAvailable(MemberProgress member, IndexRange range, ReadOnlySpan<Entry> entries)
     {
         if (member.Waiting.IsEmpty || member.Waiting != range)
@@ -259,6 +272,11 @@ internal sealed partial class Replication
         // Members acknowledge only indexes of this term's appends or of a committed snapshot (B6).
         Invariant.Holds(message.Index <= _log.LastIndex, message.Index, _log.LastIndex);
         var isNewer = member.MatchTo(message.Index);
+        if (member.Match >= _log.Commit)
+        {
+            member.CatchUpIndex = 0;
+        }
+
         if (member.Match == _log.LastIndex)
         {
             // No entries are missing, so an empty append is not needed.

@@ -74,6 +74,25 @@ internal sealed partial class SegmentedLog
         return count;
     }
 
+    /// <inheritdoc cref="ILogSpace.CountBytes"/>
+    public long CountBytes(GroupId group, IndexRange range)
+    {
+        if (!_table.Indexes.TryGetValue(group, out var index))
+        {
+            return 0;
+        }
+
+        var view = index.View;
+        var end = Math.Min(range.EndIndex, view.EndIndex);
+        var bytes = 0L;
+        for (var next = Math.Max(range.FirstIndex, view.FirstIndex); next < end; next++)
+        {
+            bytes += view[next].LengthBytes;
+        }
+
+        return bytes;
+    }
+
     /// <summary>Returns a range of entries that are adjacent in one segment, within the limits.</summary>
     private static IndexRange RunAt(IndexView view, IndexRange wanted, long bytesMax, bool needsOne)
     {

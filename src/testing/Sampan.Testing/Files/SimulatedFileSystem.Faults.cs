@@ -50,6 +50,22 @@ internal sealed partial class SimulatedFileSystem
     /// <summary>No crash can occur before this time.</summary>
     internal Instant Floor => Time?.Floor ?? Instant.Never;
 
+    /// <inheritdoc/>
+    DiskUsage? IFileSystem.ReadUsage(string directory) =>
+        CapacityBytes == long.MaxValue ? null : new DiskUsage(CapacityBytes, Math.Max(0, CapacityBytes - UsedBytes));
+
+    /// <inheritdoc/>
+    long IFileSystem.CountBytes(string directory)
+    {
+        var bytes = 0L;
+        if (FindEntry(directory) is StoredDirectory found)
+        {
+            Walk(found, string.Empty, (_, entry) => bytes += entry is StoredFile file ? file.Live.AllocatedBytes : 0);
+        }
+
+        return bytes;
+    }
+
     /// <summary>Returns the number of calls of a kind.</summary>
     public long CountOf(FileCallKind kind) => _counts[(int)kind];
 

@@ -37,9 +37,40 @@ public sealed class CheckpointTests : IDisposable
         Assert.Equal("mine", File.ReadAllText($"{_follower.StatePath}/2.sst"));
         Assert.Equal(["1.sst=same", "2.sst=your", "3.sst=new", "CURRENT=it can change", "LOCK="], Install(snapshot));
 
-        // The state does not change the checkpoint, from which the next transfer takes its files.
-        File.WriteAllText($"{_follower.StatePath}/CURRENT", "changed");
-        Assert.Equal(["4.sst 0 1"], Transfer(Take(Index + 1, "4.sst=4", "CURRENT=it can change")));
+        Assert.Equal(["4.sst 0 1"], Transfer(Take(Index + 1, "3.sst=new", "4.sst=4")));
+    }
+
+    [Fact]
+    public void A_received_checkpoint_becomes_the_state_without_a_copy_and_changes_no_other_checkpoint()
+    {
+        var (first, second) = (Take(Index, "db=same"), Take(Index + 1, "db=same"));
+        Transfer(first);
+        Transfer(second);
+        File.WriteAllText($"{_follower.PathOf(new(Index, 1))}/.sampan-part-0", "left");
+        Assert.Equal(["db=same"], Install(first));
+        Assert.False(Directory.Exists(_follower.PathOf(new(Index, 1))));
+        Assert.Equal(4, _follower.MeasureState());
+        Assert.Throws<StorageDamagedException>(
+            () => new CheckpointSource(_follower, Index, CheckpointList.Read(first)!));
+
+        // The state did not open on a full disk, so the engine installs the snapshot again.
+        Assert.Equal(["db=same"], Install(first));
+
+        File.WriteAllText($"{_follower.StatePath}/db", "changed");
+        Assert.Equal(["db=same"], Install(second));
+    }
+
+    [Fact]
+    public void A_checkpoint_that_is_being_sent_is_copied()
+    {
+        var snapshot = Take(Index, "db=same");
+        Transfer(snapshot);
+        using var source = new CheckpointSource(_follower, Index, CheckpointList.Read(snapshot)!);
+        Assert.Equal(["db=same"], Install(snapshot));
+        File.WriteAllText($"{_follower.StatePath}/db", "changed");
+        var sent = new byte[4];
+        source.Read("db", 0, sent);
+        Assert.Equal("same"u8, sent);
     }
 
     [Fact]

@@ -22,6 +22,9 @@ internal sealed class DiskMachine : IDurableStateMachine
     public ulong DurableIndex => _store.Durable?.AppliedIndex ?? 0;
 
     /// <inheritdoc/>
+    public long MeasureState() => _store.StateBytes;
+
+    /// <inheritdoc/>
     public int Apply(ApplyContext context, ReadOnlySpan<Command> commands)
     {
         var count = _machine.Apply(context, commands);

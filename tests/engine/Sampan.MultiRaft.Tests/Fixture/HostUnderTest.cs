@@ -50,6 +50,9 @@ internal sealed class HostUnderTest : IStateMachineFactory, ICommandCatalog, ISt
     /// </summary>
     public ulong SaveEvery { get; set; }
 
+    /// <summary>The size that such a state machine reports.</summary>
+    public long StateBytes { get; set; }
+
     /// <summary>Whether its new state machines are of the kind <see cref="IGuardedStateMachine"/>.</summary>
     public bool IsGuarded { get; set; }
 
@@ -132,6 +135,7 @@ internal sealed class HostUnderTest : IStateMachineFactory, ICommandCatalog, ISt
         Host = new MultiRaftStore(options, _cluster.Threads, new StoreDependencies
         {
             Log = Log,
+            LogSpace = Log,
             Recovered = Log.Recover(),
             Snapshots = Snapshots,
             Transport = Transport = _cluster.Network.Join(Store, boot),

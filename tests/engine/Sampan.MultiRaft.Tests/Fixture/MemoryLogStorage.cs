@@ -4,7 +4,7 @@ using Sampan.MultiRaft.Abstractions;
 namespace Sampan.MultiRaft.Tests.Fixture;
 
 /// <summary>An in-memory log that keeps its contents over restarts of the store.</summary>
-internal sealed class MemoryLogStorage : ILogStorage
+internal sealed class MemoryLogStorage : ILogStorage, ILogSpace
 {
     private readonly SortedDictionary<GroupId, MemoryGroupLog> _groups = [];
     private readonly Dictionary<(StoreRecordKind, StoreId), StoreRecord> _records = [];
@@ -17,6 +17,9 @@ internal sealed class MemoryLogStorage : ILogStorage
 
     /// <inheritdoc/>
     public bool MustSpareRoom { get; set; }
+
+    /// <inheritdoc/>
+    public (long TotalBytes, long FreeBytes)? Disk { get; set; }
 
     /// <summary>The maximum number of groups.</summary>
     public int GroupsMax { get; set; } = int.MaxValue;
@@ -72,6 +75,14 @@ internal sealed class MemoryLogStorage : ILogStorage
     /// <inheritdoc/>
     public int Read(GroupId group, IndexRange range, long bytesMax, List<Entry> into) =>
         LogOf(group).Read(range, bytesMax, into);
+
+    /// <inheritdoc/>
+    public long CountBytes(GroupId group, IndexRange range)
+    {
+        var entries = new List<Entry>();
+        Read(group, range, long.MaxValue, entries);
+        return entries.Sum(entry => (long)entry.SizeBytes);
+    }
 
     /// <summary>Returns the recovered state for a start.</summary>
     public RecoveredStore Recover() => new()
