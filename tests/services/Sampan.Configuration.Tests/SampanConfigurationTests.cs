@@ -39,7 +39,7 @@ public sealed class SampanConfigurationTests(SharedClusters clusters) : IDisposa
         await program.UntilAsync("Greeting", "Hello");
         Assert.Equal("red", program.Configuration["Color"]);
         var instance = Assert.Single(await InstancesAsync(
-            connection, "run", found => found.Count == 1 && found[0].Record.Releases["run"] == 1));
+            connection, "run", found => found is [var one] && one.Record.Releases.GetValueOrDefault("run") == 1));
         Assert.Equal(("run", "one"), (instance.Service, instance.Instance));
 
         program.Dispose();
@@ -90,7 +90,7 @@ public sealed class SampanConfigurationTests(SharedClusters clusters) : IDisposa
             "release 2 of check was rejected: Payments:Timeout: 5x is not a valid value for TimeSpan.");
         Assert.Equal("00:00:05", program.Configuration["Payments:Timeout"]);
 
-        await InstancesAsync(connection, "check", found => found[0].Record.Rejected.Count == 1);
+        await InstancesAsync(connection, "check", found => found is [{ Record.Rejected.Count: 1 }]);
         using (var measurements = new Measurements())
         {
             Assert.Equal(
@@ -124,7 +124,7 @@ public sealed class SampanConfigurationTests(SharedClusters clusters) : IDisposa
             cluster.Addresses[0].ToString(), _folder, ["throws"], options => options.Check<BankOptions>("Bank"));
         await publisher.PublishAsync(values => values["Bank:Address"] = "bank", new Rollout(), null, default);
         await program.Lines.WhenAsync("release 2 of throws was rejected: Bank: Invalid URI: ");
-        await InstancesAsync(connection, "throws", found => found[0].Record.Rejected.Count == 1);
+        await InstancesAsync(connection, "throws", found => found is [{ Record.Rejected.Count: 1 }]);
         await Assert.ThrowsAsync<PublishException>(() => publisher.PromoteAsync(isForced: false, default));
 
         await publisher.RollBackAsync(default);
@@ -170,7 +170,9 @@ public sealed class SampanConfigurationTests(SharedClusters clusters) : IDisposa
         Assert.Equal("3", program.Configuration["Payments:Retries"]);
         await program.Lines.WhenAsync("release 3 of scaled was rejected: Payments:Retries: ");
         await InstancesAsync(
-            connection, "scaled", found => found.Count == 1 && found[0].Record.Rejected["scaled"].Release == 3);
+            connection,
+            "scaled",
+            found => found is [var one] && one.Record.Rejected.GetValueOrDefault("scaled")?.Release == 3);
 
         await PublishAsync(connection, "scaled", "Payments:Retries=4");
         await program.UntilAsync("Payments:Retries", "4");

@@ -292,7 +292,7 @@ public sealed class ConsulServicesTests(SharedClusters clusters)
                 """{"uris":{"https":"https://10.0.0.9"},"zone":"b","version":"1.4","state":"ready"}""",
                 revision: 0),
             CancellationToken.None);
-        var (json, index) = await consul.ReadAsync(Passing);
+        var (json, _) = await consul.ReadAsync(Passing);
         var entry = Assert.Single(json.AsArray());
         Assert.Equal("10.0.0.9", $"{entry?["Node"]?["Node"]}");
         Assert.Equal("443", $"{entry?["Service"]?["Port"]}");
@@ -300,10 +300,10 @@ public sealed class ConsulServicesTests(SharedClusters clusters)
             """{"secure":"true","version":"1.4","zone":"b"}""", entry?["Service"]?["Meta"]?.ToJsonString());
         Assert.Equal("200 {}", await consul.SendAsync("GET agent/services"));
 
-        var waiting = consul.ReadAsync($"{Passing}&index={index}");
+        var waiting = UntilAsync(consul, Passing, instances: 0);
         await new RegistryEditor(consul.Connection).DisableAsync(
             "orders", "10.0.0.9:443", new Disabling("me", default), CancellationToken.None);
-        Assert.Empty((await waiting).Json.AsArray());
+        await waiting;
         Assert.Equal("critical", await StatusAsync(consul, check: 1));
     }
 
