@@ -12,8 +12,9 @@ var pays = Enumerable.Range(0, 1000).Select(account => new Pay("bank", $"account
 var number = 0UL;
 
 var plain = new Ledger();
+IAtomicState database = plain;
 await using var services = new ServiceCollection().BuildServiceProvider();
-plain.Open(new DurableStateContext { Directory = folder, Group = 1, Services = services });
+database.Open(new DurableStateContext { Directory = folder, Group = 1, Services = services });
 var one = await StartAsync(stores: 1, firstPort: 23710);
 var three = await StartAsync(stores: 3, firstPort: 23720);
 (string Name, Func<Task> Run)[] variants =
@@ -62,13 +63,16 @@ double MedianOf(string name, Func<(string Name, double Rate, double Microseconds
 // One durable transaction for the payments of all callers.
 Task RunPlainAsync()
 {
-    for (var i = 1; i <= Payments; i++)
+    for (var first = 0; first < Payments; first += Callers)
     {
-        pays[i % pays.Length].Apply(plain, new CommandContext(new LogId(1, ++number), default));
-        if (i % Callers == 0)
+        database.BeginCommand();
+        for (var i = first; i < first + Callers; i++)
         {
-            plain.Commit([]);
+            pays[i % pays.Length].Apply(plain, new CommandContext(new LogId(1, ++number), default));
         }
+
+        database.KeepCommand();
+        database.Commit([]);
     }
 
     return Task.CompletedTask;

@@ -24,6 +24,9 @@ public sealed class GroupCommandTests : IDisposable
             Assert.Equal("Store 1 has taken a snapshot of group 1.", await RunAsync("snapshot"));
             Assert.Single(Directory.GetDirectories(snapshots));
 
+            Assert.Contains("has no dispute", (await CommandRun.OfAsync([.. Arguments("keep-state", "1")])).Error);
+            Assert.Contains("it must be store 2", (await CommandRun.OfAsync([.. Arguments("keep-state", "2")])).Error);
+
             Assert.Equal("Store 2 is a voter of group 1.", await RunAsync("add", "2"));
             Assert.Equal("Store 3 is a learner of group 1.", await RunAsync("add-learner", "3"));
             var status = await RunAsync("status");

@@ -63,6 +63,7 @@ internal static class GroupCommand
                 store => (MembershipChange.Remove(store), $"Store {store} is no longer a member")),
             Replace(target),
             Transfer(target),
+            KeepState(target),
             Priority(target),
             Snapshot(target),
             Save(target),
@@ -207,6 +208,32 @@ internal static class GroupCommand
         }
 
         return $"Store {store} has priority {priority} in the elections";
+    }
+
+    private static ExplainedCommand KeepState(GroupTarget target)
+    {
+        var store = Ids.Argument("STORE", "The store whose state counts. It must be the endpoint.");
+        var command = new ExplainedCommand(
+            "keep-state",
+            "Chooses one state for a group whose stores differ without a majority.",
+            """
+            The other stores replace their states with this one, and lose what only they have.
+
+            Example:
+              sampan group 1 keep-state 2 --endpoints 10.0.0.2:8080
+            """)
+        {
+            store,
+        };
+        command.SetAction((parsed, cancellation) => RunAsync(
+            target,
+            parsed,
+            async group =>
+            {
+                await group.KeepStateAsync(parsed.GetValue(store), cancellation);
+                return $"The state of store {parsed.GetValue(store)} is kept";
+            }));
+        return command;
     }
 
     private static Command Snapshot(GroupTarget target)

@@ -2,7 +2,8 @@ namespace Sampan;
 
 /// <summary>
 /// Refuses a command: <see cref="ICommand{TState, TResult}.Apply"/> throws it before the first change, and the caller
-/// of the proposal gets it. The state is unchanged, and the group continues.
+/// of the proposal gets it. The state is unchanged, and the group continues. An <see cref="IAtomicState"/> also undoes
+/// a command that throws it later.
 /// </summary>
 public sealed class CommandException : Exception
 {

@@ -110,9 +110,12 @@ public sealed class CommandSet<TState>
     internal IEnumerable<Type> Types =>
         _all.Where(type => type.IsCommand).Select(type => type.Json.Type).Prepend(typeof(TState));
 
-    /// <summary>The names of all commands.</summary>
+    /// <summary>The names of all commands, also those of Sampan that not every release can apply.</summary>
     internal IReadOnlyList<string> CommandNames =>
-        [.. _all.Where(type => type.IsCommand).Select(type => type.Text)];
+    [
+        .. _all.Where(type => type.IsCommand).Select(type => type.Text),
+        .. IsDurable ? [RequestFormat.ExpansionName] : Array.Empty<string>(),
+    ];
 
     /// <summary>The <see cref="StoredType.Shape"/> of each command.</summary>
     internal IEnumerable<string> CommandShapes => _all.Where(type => type.IsCommand).Select(type => type.Shape.Text);
@@ -168,7 +171,7 @@ public sealed class CommandSet<TState>
         : null;
 
     /// <summary>Returns the <see cref="CommandHash"/> of a command that was encoded before.</summary>
-    internal UInt128 HashOf(IStateCommand<TState> command)
+    internal (UInt128 Hash, UInt128? Earlier) HashOf(IStateCommand<TState> command)
     {
         var type = Find(command.GetType(), nameof(Command));
         return CommandHash.Of(type, _requests.Write(command, type.Json.Type, refusesLoss: false));

@@ -2,7 +2,8 @@ namespace Sampan;
 
 /// <summary>
 /// A replicated state that keeps its data on disk, for example in SQLite or RocksDB, instead of being saved as JSON.
-/// Declare it with <c>AddGroup</c> or <c>AddGroups</c>, like any other state.
+/// Declare it with <c>AddGroup</c> or <c>AddGroups</c>, like any other state. <c>SqliteState</c> and
+/// <c>RocksState</c> implement it.
 /// </summary>
 /// <remarks>
 /// <para>
@@ -17,9 +18,13 @@ namespace Sampan;
 /// <para>
 /// Lifetime: the store creates an instance and opens it. It disposes the instance when the store stops or leaves the
 /// group, and if <see cref="Open"/> throws. To install a snapshot, it disposes the instance, replaces its directory,
-/// and opens a new instance.
+/// and opens a new instance. It verifies each checkpoint with another instance, which it opens in that directory.
 /// </para>
-/// <para>Failures: an exception stops the group on this store, unless it concerns only a checkpoint.</para>
+/// <para>
+/// Failures: after an exception of <see cref="Commit"/>, or one that <see cref="IsStorageFailure"/> accepts, the group
+/// pauses on this store. The store disposes the instance, opens a new one, and applies the commands since the last
+/// commit again. Other exceptions stop the group on this store, unless they concern only a checkpoint.
+/// </para>
 /// </remarks>
 public interface IDurableState : IDisposable
 {
@@ -58,4 +63,10 @@ public interface IDurableState : IDisposable
     /// file is not copied when a snapshot is installed, and not sent to a store whose state has it. Any thread.
     /// </summary>
     bool IsImmutable(string fileName) => false;
+
+    /// <summary>
+    /// Whether an exception of a command or of <see cref="Open"/> comes from the storage of this store, such as a full
+    /// disk, and not from the code or the data. It can be called after the instance was disposed.
+    /// </summary>
+    bool IsStorageFailure(Exception exception) => exception is IOException;
 }

@@ -206,6 +206,18 @@ public sealed class SampanStore : IAsyncDisposable
     public Task<int> ReadmitAsync(ulong store, CancellationToken cancellation = default) =>
         Presence.ReadmitAsync(store, cancellation);
 
+    /// <summary>
+    /// Chooses the state of this store for a group whose stores differ without a majority for one state. The other
+    /// stores replace theirs. Throws a <see cref="RaftException"/> if this store has no such dispute.
+    /// </summary>
+    public Task KeepStateAsync(ulong group, CancellationToken cancellation = default) => StateChoice.RunAsync(
+        Guards.Find(new GroupId(group)) ?? throw new RaftException(
+            RaftErrorCode.InvalidRequest,
+            RequestOutcome.NotApplied,
+            $"Store {Options.Store} has no state of group {group}."),
+        new RequestRetries(Options.RequestTimeout, Time),
+        cancellation);
+
     /// <summary>Describes the store, its groups and its connections, as text for an operator.</summary>
     public string Describe() => StoreDescription.Of(this);
 

@@ -18,6 +18,9 @@ internal sealed record RocksDbOptions
     /// <summary>The number of files that it keeps open. It opens others when a read needs them.</summary>
     public int OpenFilesMax { get; init; } = 4096;
 
+    /// <summary>Whether each batch is durable in RocksDB's own log when its write returns.</summary>
+    public bool SyncsWrites { get; init; }
+
     /// <summary>The size of each of the four buffers for batches. Larger ones would take longer to search.</summary>
     internal long BufferBytes => Math.Min(MemoryBytes / 8, 32 << 20);
 

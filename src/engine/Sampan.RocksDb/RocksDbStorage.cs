@@ -11,7 +11,7 @@ namespace Sampan.RocksDb;
 /// again. After <see cref="FileFailure.Device"/> the database refuses all batches, and the store must stop.
 /// </summary>
 /// <remarks>
-/// RocksDB's own log is off, because the log of the regions contains all changes. So a crash loses what was not
+/// For regions, RocksDB's own log is off, because their log contains all changes. So a crash loses what was not
 /// flushed.
 /// </remarks>
 internal sealed class RocksDbStorage : IRegionStorage, IDisposable
@@ -35,17 +35,18 @@ internal sealed class RocksDbStorage : IRegionStorage, IDisposable
     private readonly NativeObject _flushes;
     private readonly NativeObject _estimates;
 
-    private RocksDbStorage(string folder, nint database, long bufferBytes)
+    private RocksDbStorage(string folder, nint database, RocksDbOptions options)
     {
         _folder = folder;
-        _bufferBytes = bufferBytes;
+        _bufferBytes = options.BufferBytes;
         _address = database;
         _database = new NativeObject(database, Database.Close);
         _reads = new NativeObject(Options.CreateForReads(), Options.DestroyForReads, _database);
         _writes = new NativeObject(Options.CreateForWrites(), Options.DestroyForWrites, _database);
         _flushes = new NativeObject(Options.CreateForFlushes(), Options.DestroyForFlushes, _database);
         _estimates = new NativeObject(Options.CreateForEstimates(), Options.DestroyForEstimates, _database);
-        Options.DisableLog(_writes, 1);
+        Options.DisableLog(_writes, options.SyncsWrites ? 0 : 1);
+        Options.SyncLog(_writes, options.SyncsWrites ? (byte)1 : (byte)0);
         Options.IncludeMemory(_estimates, 1);
     }
 
@@ -75,7 +76,7 @@ internal sealed class RocksDbStorage : IRegionStorage, IDisposable
         Compactions.AfterDeletions(settings, AdjacentEntries, AdjacentDeletionsMax);
         var database = Database.Open(settings, folder, ref error);
         Failures.ThrowIfAny(error, "open", folder);
-        return new RocksDbStorage(folder, database, options.BufferBytes);
+        return new RocksDbStorage(folder, database, options);
     }
 
     /// <inheritdoc/>
@@ -147,6 +148,17 @@ internal sealed class RocksDbStorage : IRegionStorage, IDisposable
         nint error = 0;
         Database.Flush(_address, _flushes, ref error);
         Failures.ThrowIfAny(error, "flush", _folder);
+    }
+
+    /// <summary>Flushes, and creates a folder with a copy of the database.</summary>
+    public void SaveCheckpoint(string folder)
+    {
+        nint error = 0;
+        var created = Checkpoints.Create(_database, ref error);
+        Failures.ThrowIfAny(error, "checkpoint", _folder);
+        using var checkpoint = new NativeObject(created, Checkpoints.Destroy, _database);
+        Checkpoints.Save(checkpoint, folder, logBytesForFlush: 0, ref error);
+        Failures.ThrowIfAny(error, "checkpoint", folder);
     }
 
     /// <summary>

@@ -39,6 +39,9 @@ internal sealed class GroupRequests(
     public Func<bool, Func<ReadOnlyMemory<byte>, Task>, CancellationToken, Task> SendBackupAsync { get; init; } =
         (_, receive, cancellation) => host.SendBackupAsync(receive, cancellation);
 
+    /// <summary>Chooses the state of this store for a group; null if the store is not embedded.</summary>
+    public Func<ulong, CancellationToken, Task>? KeepStateAsync { get; init; }
+
     /// <summary>
     /// Readmits a store to all its groups; null if stores never keep their ID after the loss of a disk.
     /// </summary>
@@ -189,7 +192,11 @@ internal sealed class GroupRequests(
             return new ChangeResponse { Store = store };
         }
 
-        if (request.ChangeCase == ChangeRequest.ChangeOneofCase.Transfer)
+        if (request.ChangeCase == ChangeRequest.ChangeOneofCase.KeptStore)
+        {
+            await KeepAsync(request, cancellation).ConfigureAwait(false);
+        }
+        else if (request.ChangeCase == ChangeRequest.ChangeOneofCase.Transfer)
         {
             var target = Changes.TargetOf(request.Transfer, group.Status.Configuration);
             await group.TransferLeadershipAsync(target, cancellation).ConfigureAwait(false);
@@ -334,5 +341,20 @@ internal sealed class GroupRequests(
             // After this code, a client asks its other endpoints, and does not wait for its time limit.
             throw new RaftException(RaftErrorCode.Poisoned, RequestOutcome.NotApplied, reason);
         }
+    }
+
+    private Task KeepAsync(ChangeRequest request, CancellationToken cancellation)
+    {
+        if (KeepStateAsync is { } keep && request.KeptStore == store)
+        {
+            return keep(request.Group, cancellation);
+        }
+
+        throw new RaftException(
+            RaftErrorCode.InvalidRequest,
+            RequestOutcome.NotApplied,
+            KeepStateAsync is null
+                ? "Only embedded stores have a state to keep."
+                : $"The endpoint is store {store}; it must be store {request.KeptStore}, whose state is kept.");
     }
 }

@@ -75,6 +75,10 @@ public sealed class RemoteGroup
     internal async Task<ulong> TakeSnapshotAsync(CancellationToken cancellation) =>
         (await _channel.ChangeAsync(new() { Snapshot = true }, cancellation).ConfigureAwait(false)).Store;
 
+    /// <summary>Ends a dispute in favor of the state of a store, which must be the endpoint.</summary>
+    internal Task KeepStateAsync(ulong store, CancellationToken cancellation) =>
+        _channel.ChangeAsync(new() { KeptStore = store }, cancellation);
+
     /// <summary>Readmits a store to all its groups, and returns their number.</summary>
     internal async Task<uint> ReadmitAsync(ulong store, CancellationToken cancellation) =>
         (await _channel.ChangeAsync(new() { ReadmittedStore = store }, cancellation).ConfigureAwait(false)).Groups;

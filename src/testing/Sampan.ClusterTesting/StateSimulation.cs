@@ -8,7 +8,7 @@ namespace Sampan;
 /// Tests a replicated state with its commands in simulated clusters: stores crash, lose power and messages, restore
 /// snapshots, and callers repeat commands. Finds commands whose effect or result differs between stores, because they
 /// depend on the order of a <see cref="Dictionary{TKey, TValue}"/>, a clock, random numbers, or data that is not in the
-/// JSON of the state.
+/// JSON of the state. A state on disk uses real files, which takes longer, and gets no services.
 /// </summary>
 public static class StateSimulation
 {
@@ -41,22 +41,16 @@ public static class StateSimulation
         where TState : class, new()
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(seeds, 1);
-        if (CommandSet<TState>.IsDurable)
-        {
-            throw new NotSupportedException(
-                $"{typeof(TState).Name} uses a real disk, which cannot be simulated. Test it with TestCluster.");
-        }
-
         for (var seed = firstSeed; seed < firstSeed + (ulong)seeds; seed++)
         {
-            var run = new StateRun<TState>(commands, draw, query, comparesStates: false);
+            using var run = new StateRun<TState>(commands, draw, query, comparesStates: false);
             if (Try(run) is not { } failure)
             {
                 continue;
             }
 
             // The same history again, but with a comparison after each command: it finds the one that caused it.
-            var exact = new StateRun<TState>(commands, draw, query, comparesStates: true);
+            using var exact = new StateRun<TState>(commands, draw, query, comparesStates: true);
             failure = Try(exact) ?? failure;
             throw new SimulationFailedException(
                 $"{exact.Finding ?? run.Finding ?? failure.Message}{Environment.NewLine}To repeat it, call "

@@ -23,7 +23,7 @@ internal sealed class Deployer(World world, ShopCluster shop)
     private List<Instance> Members => shop.Members;
 
     public static void Run(World world) =>
-        new Deployer(world, new(world, world.Choose([1, 3, 3, 5]))).Live();
+        new Deployer(world, new(world, world.Choose([1, 3, 3, 5]), isOnDisk: world.Random.Chance(1, 2))).Live();
 
     public void Found()
     {

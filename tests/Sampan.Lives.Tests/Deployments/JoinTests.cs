@@ -11,10 +11,12 @@ public sealed class JoinTests(Simulator simulator)
 {
     private static readonly GroupId _group = new(1);
 
-    [Fact]
-    public Task A_new_member_applies_no_command_from_before_it_has_joined() => simulator.RunAsync(world =>
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public Task A_new_member_applies_no_command_from_before_it_has_joined(bool isOnDisk) => simulator.RunAsync(world =>
     {
-        var shop = Found(world, 3);
+        var shop = Found(world, 3, isOnDisk);
         var added = shop.Add();
         shop.Start(added, new());
 
@@ -29,7 +31,7 @@ public sealed class JoinTests(Simulator simulator)
     [InlineData(true)]
     public Task A_learner_that_cannot_load_the_state_gets_no_vote(bool isPromotedLater) => simulator.RunAsync(world =>
     {
-        var shop = Found(world, 3, new() { AddsTip = true });
+        var shop = Found(world, 3, isOnDisk: false, new() { AddsTip = true });
         var (first, added) = (shop.Members[0], shop.Add());
         world.Repeat("tip", () => first.Call(store => shop.ShopOf(first).PayAsync(store, -1, 1, "Card", tip: 5)));
         shop.Start(added, new());
@@ -49,10 +51,12 @@ public sealed class JoinTests(Simulator simulator)
         Assert.Equal(3, first.Running!.Host.StatusOf(_group)!.Configuration.Voters.Length);
     });
 
-    [Fact]
-    public Task A_store_that_has_missed_a_retired_command_takes_a_copy() => simulator.RunAsync(world =>
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public Task A_store_that_has_missed_a_retired_command_takes_a_copy(bool isOnDisk) => simulator.RunAsync(world =>
     {
-        var (shop, next) = (Found(world, 3), new Release { StopsGreeting = true, DropsGreeting = true });
+        var (shop, next) = (Found(world, 3, isOnDisk), new Release { StopsGreeting = true, DropsGreeting = true });
         var (away, others) = (shop.Members[2], shop.Members[..2]);
         away.Stop(isOrderly: true);
         world.Repeat("greet", () => others[0].Call(shop.ShopOf(others[0]).GreetAsync));
@@ -63,10 +67,31 @@ public sealed class JoinTests(Simulator simulator)
         Assert.Null(shop.AwaitService(shop.Members));
     });
 
-    [Fact]
-    public Task A_member_that_waits_for_a_copy_lets_the_others_elect_a_leader() => simulator.RunAsync(world =>
+    [Theory]
+    [InlineData(false, 0)]
+    [InlineData(true, 0)]
+    [InlineData(true, 300_000)]
+    public Task A_store_that_is_rolled_back_drops_no_value_of_a_missed_command(
+        bool isOnDisk, int bytes) => simulator.RunAsync(world =>
     {
-        var shop = Found(world, 3);
+        var shop = Found(world, 3, isOnDisk, new() { AddsTip = true });
+        var (away, other) = (shop.Members[2], shop.Members[0]);
+        world.Repeat("fill", () => other.Call(store => shop.ShopOf(other).FillAsync(store, bytes)));
+        world.Pass(TimeSpan.FromSeconds(2));
+        away.Stop(isOrderly: true);
+        world.Repeat("tip", () => other.Call(store => shop.ShopOf(other).PayAsync(store, -1, 1, "Card", tip: 5)));
+        shop.Start(away, new());
+        world.Await(() => away.Running!.Guards.Find(_group)!.Trust.Facts.CopiedIndex > 0
+            || ShopCluster.RefusalOf(away) is not null);
+    });
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public Task A_member_that_waits_for_a_copy_lets_the_others_elect_a_leader(
+        bool isOnDisk) => simulator.RunAsync(world =>
+    {
+        var shop = Found(world, 3, isOnDisk);
         var leader = shop.Members.Single(one => one.Running!.Host.StatusOf(_group)!.IsLeader);
         var (wrong, lagging) = (shop.Members.First(one => one != leader), shop.Members.Last(one => one != leader));
         lagging.Kill(losesPower: false);
@@ -82,10 +107,12 @@ public sealed class JoinTests(Simulator simulator)
         Assert.Null(shop.AwaitService(lagging, wrong));
     });
 
-    [Fact]
-    public Task A_follower_that_cannot_keep_up_is_not_healthy() => simulator.RunAsync(world =>
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public Task A_follower_that_cannot_keep_up_is_not_healthy(bool isOnDisk) => simulator.RunAsync(world =>
     {
-        var shop = Found(world, 3);
+        var shop = Found(world, 3, isOnDisk);
         var leader = shop.Members.Single(one => one.Running!.Host.StatusOf(_group)!.IsLeader);
         var follower = shop.Members.First(one => one != leader);
         world.Repeat("become healthy", follower.FindProblem);
@@ -136,9 +163,9 @@ public sealed class JoinTests(Simulator simulator)
         world.Repeat("become ready", grown.FindUnreadiness);
     });
 
-    private static ShopCluster Found(World world, int stores, Release? release = null)
+    private static ShopCluster Found(World world, int stores, bool isOnDisk, Release? release = null)
     {
-        var shop = new ShopCluster(world, stores);
+        var shop = new ShopCluster(world, stores, isOnDisk);
         shop.Members.ForEach(member => shop.Start(member, release ?? new()));
         world.Repeat("pay", () => shop.Members[0].Call(store => shop.PayAsync(shop.Members[0], store, amount: 1)));
         world.Pass(TimeSpan.FromSeconds(10));

@@ -4,8 +4,8 @@ using Sampan.Lives.Tests.Machines;
 namespace Sampan.Lives.Tests.Deployments;
 
 /// <summary>
-/// Maintains a shop whose versions follow the rules of the manual, and mixes their deployments with growth, lost disks
-/// and crashes. No store may contradict an answer, and no store may refuse the group.
+/// Maintains a shop whose versions follow the rules of the manual, and mixes their deployments with growth, crashes,
+/// and lost or full disks. No store may contradict an answer, and no store may refuse the group.
 /// </summary>
 internal sealed class Maintainer(World world, ShopCluster shop)
 {
@@ -17,7 +17,7 @@ internal sealed class Maintainer(World world, ShopCluster shop)
     private List<Instance> Members => shop.Members;
 
     public static void Run(World world) =>
-        new Maintainer(world, new(world, world.Choose([1, 3, 3, 3]))).Live();
+        new Maintainer(world, new(world, world.Choose([1, 3, 3, 3]), isOnDisk: world.Random.Chance(1, 2))).Live();
 
     private void Live()
     {
@@ -29,7 +29,7 @@ internal sealed class Maintainer(World world, ShopCluster shop)
             shop.IsBusy = world.Random.Chance(3, 4);
             shop.ForbidsRefusals = true;
             world.Pass(world.UpTo(world.Choose([1, 15])));
-            Action[] always = [DeployAtOnce, CrashAll, Hotfix, Resize, Grow];
+            Action[] always = [DeployAtOnce, CrashAll, Hotfix, Resize, Grow, FillDisks];
             var next = world.Choose<Action>(
                 Members.Count < 3
                     ? [.. always, Grow]
@@ -166,6 +166,25 @@ internal sealed class Maintainer(World world, ShopCluster shop)
     {
         var (member, bytes) = (world.Choose(Members), world.Choose([0, 100_000, 300_000]));
         world.Repeat("fill the state", () => member.Call(store => shop.ShopOf(member).FillAsync(store, bytes)));
+    }
+
+    // While a minority has no space, the other stores must serve.
+    private void FillDisks()
+    {
+        var full = world.Shuffle(Members)[..(1 + world.Random.NextBelow(Members.Count))];
+        var isMinority = 2 * full.Length < Members.Count;
+        var duration = isMinority ? TimeSpan.FromMinutes(1) : world.UpTo(10);
+        world.Note($"  fill {string.Join(' ', full.Select(member => member.Id))}");
+        Array.ForEach(full, member => member.Computer.Fill(duration));
+        if (isMinority)
+        {
+            var end = world.Timeline.Now.After(duration);
+            AssertServes(Members.Except(full));
+            Assert.True(world.Timeline.Now < end, "A minority of full disks has stopped the group.");
+            shop.IsBusy = false;
+        }
+
+        world.Pass(duration);
     }
 
     private void CrashOne()

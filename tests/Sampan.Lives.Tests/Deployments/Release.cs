@@ -4,6 +4,12 @@ namespace Sampan.Lives.Tests.Deployments;
 internal sealed record Release(
     bool LowersOverdraft = false, bool RaisesFee = false, bool InsertsKind = false, bool AddsNote = false)
 {
+    /// <summary>The classes of one version.</summary>
+    public interface ICode
+    {
+        IShop Create(bool isOnDisk);
+    }
+
     /// <summary>The calls of the application.</summary>
     public interface IShop
     {
@@ -41,7 +47,7 @@ internal sealed record Release(
     /// <summary>Whether it no longer has their command.</summary>
     public bool DropsGreeting { get; init; }
 
-    public IShop CreateShop()
+    public IShop CreateShop(bool isOnDisk)
     {
         var kinds = AppendsKind ? typeof(ShopTypes.Appended.Kind) : typeof(ShopTypes.Earlier.Kind);
         var code = typeof(ShopCode<,,,,,>).MakeGenericType(
@@ -51,7 +57,7 @@ internal sealed record Release(
             InsertsKind ? typeof(ShopTypes.Inserted.Kind) : kinds,
             AddsNote ? typeof(ShopTypes.Noted) : typeof(ShopTypes.Plain),
             AddsTip ? typeof(ShopTypes.Tipped) : typeof(ShopTypes.Untipped));
-        return (IShop)Activator.CreateInstance(code, args: [DropsGreeting])!;
+        return ((ICode)Activator.CreateInstance(code, args: [DropsGreeting])!).Create(isOnDisk);
     }
 
     private static Type NumberOf(int number) =>

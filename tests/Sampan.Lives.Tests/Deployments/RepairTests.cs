@@ -10,10 +10,12 @@ namespace Sampan.Lives.Tests.Deployments;
 [Collection(Simulator.Shared)]
 public sealed class RepairTests(Simulator simulator)
 {
-    [Fact]
-    public Task A_store_without_a_majority_saves_its_copy_only_on_request() => simulator.RunAsync(world =>
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public Task A_store_without_a_majority_saves_its_copy_only_on_request(bool isOnDisk) => simulator.RunAsync(world =>
     {
-        var shop = Found(world, 3);
+        var shop = Found(world, 3, isOnDisk);
         var last = shop.Members.Single(Leads);
         Assert.All(shop.Members, member => Assert.Null(member.Call(store => store.SaveAsync(1, "/current"))));
 
@@ -23,10 +25,13 @@ public sealed class RepairTests(Simulator simulator)
         Assert.Null(last.Call(store => store.SaveAsync(1, "/old", ReadConsistency.Local)));
     });
 
-    [Fact]
-    public Task An_outvoted_leader_stops_at_once_and_takes_the_state_of_the_majority() => simulator.RunAsync(world =>
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public Task An_outvoted_leader_stops_at_once_and_takes_the_state_of_the_majority(
+        bool isOnDisk) => simulator.RunAsync(world =>
     {
-        var shop = Found(world, 3);
+        var shop = Found(world, 3, isOnDisk);
         var wrong = shop.Members.Single(Leads);
         Spoil(world, shop, wrong);
         world.Await(() => wrong.Running!.Guards.Find(new(1))!.Trust.Now.Trust.IsWrong);
@@ -40,10 +45,13 @@ public sealed class RepairTests(Simulator simulator)
         Assert.Null(shop.Check(wrong));
     });
 
-    [Fact]
-    public Task A_store_that_differs_again_stays_available_but_is_not_ready() => simulator.RunAsync(world =>
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public Task A_store_that_differs_again_stays_available_but_is_not_ready(
+        bool isOnDisk) => simulator.RunAsync(world =>
     {
-        var shop = Found(world, 3);
+        var shop = Found(world, 3, isOnDisk);
         var wrong = shop.Members[0];
         Spoil(world, shop, wrong);
         world.Await(() => WasRepaired(wrong));
@@ -60,7 +68,7 @@ public sealed class RepairTests(Simulator simulator)
     [Fact]
     public Task A_copy_of_a_wrong_store_does_not_outvote_the_right_one() => simulator.RunAsync(world =>
     {
-        var shop = Found(world, 3);
+        var shop = Found(world, 3, isOnDisk: false);
         var wrong = shop.Members.Single(Leads);
         var (right, copy) = (shop.Members.First(one => one != wrong), shop.Members.Last(one => one != wrong));
         copy.Kill();
@@ -77,31 +85,36 @@ public sealed class RepairTests(Simulator simulator)
         world.Pass(TimeSpan.FromSeconds(60));
 
         Assert.False(WasRepaired(right));
-        Assert.Contains("the stores whose state is wrong", right.FindProblem());
+        Assert.Contains("No state has a majority", right.FindProblem());
     });
 
-    [Fact]
-    public Task A_single_store_refuses_other_results_until_the_operator_accepts_them() => simulator.RunAsync(world =>
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public Task A_single_store_refuses_other_results_until_the_operator_accepts_them(
+        bool isOnDisk) => simulator.RunAsync(world =>
     {
-        var (shop, next) = (Found(world, 1), new Release(RaisesFee: true));
+        var (shop, next) = (Found(world, 1, isOnDisk), new Release(RaisesFee: true));
         var only = shop.Members[0];
         Pay(world, shop, only, times: 1, amount: 50);
         only.Kill(losesPower: false);
 
         shop.Start(only, next);
         var refusal = shop.AwaitService(only);
-        Assert.Contains("another state at $.Balance", refusal);
+        Assert.Contains(shop.IsOnDisk ? "other results of \"pay\"" : "another state at $.Balance", refusal);
         Assert.Contains("is Unhealthy", only.FindProblem());
 
         only.Stop(isOrderly: true);
         shop.Start(only, next, accepted: refusal![^9..^1]);
-        Assert.Null(only.Call(async store => Assert.Equal(-456, (await next.CreateShop().ReadAsync(store)).Balance)));
+        Assert.Null(only.Call(async store => Assert.Equal(-456, (await shop.ShopOf(only).ReadAsync(store)).Balance)));
     });
 
-    [Fact]
-    public Task A_store_that_has_missed_a_rollback_contradicts_no_answer() => simulator.RunAsync(world =>
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public Task A_store_that_has_missed_a_rollback_contradicts_no_answer(bool isOnDisk) => simulator.RunAsync(world =>
     {
-        var shop = Found(world, 3);
+        var shop = Found(world, 3, isOnDisk);
         var (away, others) = (shop.Members[2], shop.Members[..2]);
         away.Stop(isOrderly: true);
         foreach (var release in (Release[])[new(RaisesFee: true), new()])
@@ -118,11 +131,13 @@ public sealed class RepairTests(Simulator simulator)
     });
 
     [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public Task A_new_version_refuses_what_only_a_lost_store_can_tell(bool isRecorded) => simulator.RunAsync(world =>
+    [InlineData(false, false)]
+    [InlineData(false, true)]
+    [InlineData(true, false)]
+    public Task A_new_version_refuses_what_only_a_lost_store_can_tell(
+        bool isOnDisk, bool isRecorded) => simulator.RunAsync(world =>
     {
-        var (shop, next) = (Found(world, 3), new Release(RaisesFee: true));
+        var (shop, next) = (Found(world, 3, isOnDisk), new Release(RaisesFee: true));
         shop.Members.ForEach(member => member.Stop(isOrderly: true));
         shop.Members.ForEach(member => shop.Start(member, new()));
         world.Repeat("fill", () => shop.Members[0].Call(store => shop.ShopOf(shop.Members[0]).FillAsync(store, 1)));
@@ -138,10 +153,12 @@ public sealed class RepairTests(Simulator simulator)
         Assert.Contains("AcceptChanges", shop.AwaitService(others));
     });
 
-    [Fact]
-    public Task A_doubt_about_initial_values_does_not_hide_that_of_a_crash() => simulator.RunAsync(world =>
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public Task A_doubt_about_initial_values_does_not_hide_that_of_a_crash(bool isOnDisk) => simulator.RunAsync(world =>
     {
-        var shop = new ShopCluster(world, 3);
+        var shop = new ShopCluster(world, 3, isOnDisk);
         shop.Members.ForEach(member => shop.Start(member, new()));
         world.Pass(TimeSpan.FromSeconds(10));
         var leader = shop.Members.Single(Leads);
@@ -164,7 +181,7 @@ public sealed class RepairTests(Simulator simulator)
     [Fact]
     public Task A_store_says_that_it_reads_names_of_enums_and_command_IDs() => simulator.RunAsync(world =>
     {
-        var shop = Found(world, 3);
+        var shop = Found(world, 3, isOnDisk: false);
 
         Assert.Null(shop.Members[0].Call(async store =>
         {
@@ -182,7 +199,7 @@ public sealed class RepairTests(Simulator simulator)
     [InlineData(3, "wipe")]
     public Task A_group_without_commands_keeps_its_initial_values(int stores, string end) => simulator.RunAsync(world =>
     {
-        var (shop, next) = (new ShopCluster(world, stores), new Release(LowersOverdraft: true));
+        var (shop, next) = (new ShopCluster(world, stores, isOnDisk: false), new Release(LowersOverdraft: true));
         shop.Members.ForEach(member => shop.Start(member, new()));
         world.Pass(TimeSpan.FromSeconds(10));
         var upgraded = shop.Members[0];
@@ -201,13 +218,14 @@ public sealed class RepairTests(Simulator simulator)
 
         var overdraft = 0;
         world.Repeat(
-            "read", () => upgraded.Call(async store => (overdraft, _, _) = await next.CreateShop().ReadAsync(store)));
+            "read",
+            () => upgraded.Call(async store => (overdraft, _, _) = await shop.ShopOf(upgraded).ReadAsync(store)));
         Assert.Equal(500, overdraft);
     });
 
-    private static ShopCluster Found(World world, int stores)
+    private static ShopCluster Found(World world, int stores, bool isOnDisk)
     {
-        var shop = new ShopCluster(world, stores);
+        var shop = new ShopCluster(world, stores, isOnDisk);
         new Deployer(world, shop).Found();
         world.Pass(TimeSpan.FromSeconds(10));
         return shop;

@@ -11,10 +11,12 @@ public sealed class ShapeTests(Simulator simulator)
 {
     private static readonly GroupId _group = new(1);
 
-    [Fact]
-    public Task A_new_property_is_refused_until_all_members_read_it() => simulator.RunAsync(world =>
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public Task A_new_property_is_refused_until_all_members_read_it(bool isOnDisk) => simulator.RunAsync(world =>
     {
-        var (shop, next) = (new ShopCluster(world, 3), new Release { AddsTip = true });
+        var (shop, next) = (new ShopCluster(world, 3, isOnDisk), new Release { AddsTip = true });
         new Deployer(world, shop).Found();
         var first = shop.Members[0];
         foreach (var member in shop.Members)
@@ -55,10 +57,12 @@ public sealed class ShapeTests(Simulator simulator)
             Assert.True(log.AsSpan().IndexOf("Number"u8) >= 0 && log.AsSpan().IndexOf("Later"u8) < 0);
         });
 
-    [Fact]
-    public Task The_log_line_of_a_failed_command_has_its_stack_trace() => simulator.RunAsync(world =>
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public Task The_log_line_of_a_failed_command_has_its_stack_trace(bool isOnDisk) => simulator.RunAsync(world =>
     {
-        var shop = new ShopCluster(world, 1);
+        var shop = new ShopCluster(world, 1, isOnDisk);
         new Deployer(world, shop).Found();
 
         Assert.NotNull(shop.Members[0].Call(shop.ShopOf(shop.Members[0]).TripAsync));

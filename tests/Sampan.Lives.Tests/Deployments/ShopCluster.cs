@@ -16,8 +16,9 @@ internal sealed class ShopCluster
     private int _lastId;
     private int _open;
 
-    public ShopCluster(World world, int stores)
+    public ShopCluster(World world, int stores, bool isOnDisk)
     {
+        IsOnDisk = isOnDisk;
         _world = world;
         Members = [.. Enumerable.Range(1, stores).Select(id => new Instance(world, (ulong)id))];
         Settings = new()
@@ -31,6 +32,8 @@ internal sealed class ShopCluster
     }
 
     public List<Instance> Members { get; }
+
+    public bool IsOnDisk { get; }
 
     public SampanOptions Settings { get; set; }
 
@@ -65,7 +68,7 @@ internal sealed class ShopCluster
 
     public Release ReleaseOf(Instance member) => _releases[member];
 
-    public Release.IShop ShopOf(Instance member) => _releases[member].CreateShop();
+    public Release.IShop ShopOf(Instance member) => _releases[member].CreateShop(IsOnDisk);
 
     /// <summary>Lists one more store, but does not start it.</summary>
     public Instance Add()
@@ -78,8 +81,8 @@ internal sealed class ShopCluster
 
     public void Start(Instance member, Release release, string? accepted = null)
     {
-        var groups = new SampanGroups();
-        (_releases[member] = release).CreateShop().Declare(groups);
+        var groups = new SampanGroups { Services = member.Services };
+        (_releases[member] = release).CreateShop(IsOnDisk).Declare(groups);
         member.Start(Settings with { Store = member.Id, AcceptChanges = accepted }, groups);
         _world.Await(() => member.Running is not null);
     }

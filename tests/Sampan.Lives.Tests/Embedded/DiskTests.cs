@@ -37,6 +37,65 @@ public sealed class DiskTests(Simulator simulator)
         world.Repeat("read", () => only.Call(receipts.ReadAsync));
     });
 
+    [Theory]
+    [InlineData(1)]
+    [InlineData(3)]
+    public Task A_full_disk_only_pauses_the_group(int members) => simulator.RunAsync(world =>
+    {
+        var application = Found(world, members);
+        var receipts = application.Groups[1];
+        var first = application.Members[0];
+        world.Repeat("write", () => first.Call(receipts.WriteAsync));
+        application.Members.ForEach(member => member.Computer.Fill(TimeSpan.FromSeconds(20)));
+        application.KeepWriting();
+        world.Await(() => first.Running!.Guards.Find(new(1))!.Trust.Pause is not null);
+        Assert.Contains("The storage of the state has failed", first.FindProblem());
+        world.Pass(TimeSpan.FromSeconds(20));
+        application.AssertLikeNew();
+    });
+
+    [Fact]
+    public Task The_log_stays_until_a_checkpoint_can_be_opened() => simulator.RunAsync(world =>
+    {
+        var application = Application.In(world);
+        application.Journals = IJournals.OnDisk;
+        application.Settings = application.Settings with { SnapshotLogBytes = 64 * 1024 };
+        var only = application.Add();
+        application.Release();
+        only.Computer.Files.Open(StateFile.BrokenCheckpointsPath, FileOpenMode.CreateNew).Dispose();
+        application.Start(only);
+        WriteMuch();
+        Assert.Contains("has never written a usable checkpoint", only.FindProblem());
+        only.Stop(isOrderly: true);
+        application.Start(only);
+        WriteMuch();
+        Assert.Equal(1UL, only.Running!.Host.StatusOf(new(1))!.FirstIndex);
+
+        only.Computer.Files.DeleteFile(StateFile.BrokenCheckpointsPath);
+        world.Pass(TimeSpan.FromMinutes(2));
+        WriteMuch();
+        Assert.True(only.Running.Host.StatusOf(new(1))!.FirstIndex > 1);
+        Assert.Null(only.FindProblem());
+
+        void WriteMuch()
+        {
+            for (var i = 0; i < 6; i++)
+            {
+                world.Repeat("write", () => only.Call(store => Task.WhenAll(Enumerable.Range(0, 500).Select(
+                    number => store.Group<DiskJournal>(1).ProposeAsync(new Journal.Append(number)).AsTask()))));
+                world.Pass(TimeSpan.FromSeconds(2));
+            }
+        }
+    });
+
+    private static Application Found(World world, int members)
+    {
+        var application = Application.In(world);
+        application.Journals = IJournals.OnDisk;
+        new Operator(world, application).Found(members);
+        return application;
+    }
+
     private static void Add(World world, bool isUnderWay)
     {
         var application = Application.In(world);

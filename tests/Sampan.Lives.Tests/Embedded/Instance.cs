@@ -29,13 +29,16 @@ internal sealed class Instance(World world, ulong id)
 
     public IJournals Journals { get; init; } = IJournals.InMemory;
 
+    /// <summary>Gives states on disk the simulated file system.</summary>
+    public IServiceProvider Services => new FileServices(Computer.Files);
+
     /// <summary>The store, after its start has returned.</summary>
     public SampanStore? Running { get; private set; }
 
     /// <summary>Begins the start of a version that declares the groups from 1 to <paramref name="version"/>.</summary>
     public void Start(SampanOptions options, ulong version)
     {
-        var groups = new SampanGroups { Services = new Services(Computer.Files) };
+        var groups = new SampanGroups { Services = Services };
         Journals.Declare(groups, version);
         if (Placement is { } placement)
         {
@@ -131,7 +134,7 @@ internal sealed class Instance(World world, ulong id)
         Running = process.IsAlive ? store : Running;
     }
 
-    private sealed class Services(Io.IFileSystem files) : IServiceProvider
+    private sealed class FileServices(Io.IFileSystem files) : IServiceProvider
     {
         public object GetService(Type serviceType) => files;
     }

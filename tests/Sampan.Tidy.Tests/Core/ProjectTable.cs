@@ -72,6 +72,8 @@ internal static class ProjectTable
             Namespace = Embedded,
             MayLock = true,
         },
+        new("Sqlite", ProjectKind.Io, ["Commands"]) { Namespace = Embedded, Packages = ["Microsoft.Data.Sqlite"] },
+        new("Rocks", ProjectKind.Io, ["Base", "Commands", "Engine", "RocksDb"]) { Namespace = Embedded },
         new("Placement", ProjectKind.Pure, ["Base", "Commands", "Model"]),
         new(
             "Regions.Machine",

@@ -40,10 +40,10 @@ public sealed class CommandIdTests
     {
         var table = new CommandIdTable();
         var (known, next) = (new IdClaim("known", 10, Hash: 1), new IdClaim("next", 10, Hash: 1));
-        var result = new byte[CommandIdTable.BytesMax / 64];
+        var result = new byte[KeptId.BytesMax / 64];
         for (var i = 0; i < 64; i++)
         {
-            table.Add(i == 0 ? known : known with { Id = $"{i}" }, result, timeTicks: i);
+            table.Add(KeptId.Of(i == 0 ? known : known with { Id = $"{i}" }, result, timeTicks: i));
         }
 
         Assert.Same(result, table.FindResult(known));
@@ -79,9 +79,30 @@ public sealed class CommandIdTests
         Assert.NotEqual(earlier, HashOf(new Later(new() { ["a"] = 1 }, "ann")));
         Assert.NotEqual(earlier, HashOf(new Later(new() { ["a"] = 1, ["b"] = 0 }, "ann", Limit: 0)));
         Assert.NotEqual(earlier, HashOf(new Later(new() { ["a"] = 1, ["b"] = 0 }, "ann", Tip: 1)));
+    }
 
-        static UInt128 HashOf<T>(T command)
-            where T : IStateCommand<Bank> => new CommandSet<Bank>().Command<T>("pay").HashOf(command);
+    [Fact]
+    public void A_property_with_its_initial_value_is_no_content_at_any_depth()
+    {
+        var first = HashOf(new Order([new("book")], new() { ["a"] = new("pen") }));
+        var later = new LaterOrder([new("book")], new() { ["a"] = new("pen") });
+        Assert.Equal(first, HashOf(later));
+        LaterOrder[] others =
+        [
+            later with { Count = 0 }, later with { Count = 2 }, later with { Currency = null },
+            later with { Tags = ["gift"] }, later with { Lines = [new("book", IsWrapped: false)] },
+            later with { Extras = new() { ["a"] = new("pen", Price: 1) } },
+        ];
+        Assert.Distinct(others.Select(HashOf).Append(first));
+    }
+
+    [Fact]
+    public void The_hash_of_release_04_is_offered_only_if_no_other_command_has_it()
+    {
+        var commands = new CommandSet<Bank>().Command<LaterOrder>("pay");
+        var order = new LaterOrder([], []);
+        Assert.Equal(HashOf(new PlainOrder([], [], 1, "EUR", [])), commands.HashOf(order).Earlier);
+        Assert.Null(commands.HashOf(order with { Count = 0 }).Earlier);
     }
 
     [Theory]
@@ -92,11 +113,14 @@ public sealed class CommandIdTests
         message,
         Assert.ThrowsAny<ArgumentException>(() => new CommandId(value, TimeSpan.FromSeconds(seconds))).Message);
 
+    private static UInt128 HashOf<T>(T command)
+        where T : IStateCommand<Bank> => new CommandSet<Bank>().Command<T>("pay").HashOf(command).Hash;
+
     private static byte[] Encode(long amount, CommandId? id)
     {
         var command = new Bank.Deposit("ann", amount);
         var bytes = TestMachine.Commands.Encode(command).ToArray();
-        return id is null ? bytes : RequestFormat.AddId(bytes, id, TestMachine.Commands.HashOf(command));
+        return id is null ? bytes : RequestFormat.AddId(bytes, id, TestMachine.Commands.HashOf(command).Hash);
     }
 
     private ReadOnlyMemory<byte> Send(long amount, CommandId? id)
@@ -118,4 +142,25 @@ public sealed class CommandIdTests
     {
         public int Apply(Bank state, CommandContext context) => 0;
     }
+
+    private sealed record Line(string Article);
+
+    private sealed record LaterLine(string Article, bool IsWrapped = true, int Price = 0);
+
+    private abstract record Unapplied : ICommand<Bank, int>
+    {
+        public int Apply(Bank state, CommandContext context) => 0;
+    }
+
+    private sealed record Order(Line[] Lines, Dictionary<string, Line> Extras) : Unapplied;
+
+    private sealed record LaterOrder(
+        LaterLine[] Lines, Dictionary<string, LaterLine> Extras, int Count = 1, string? Currency = "EUR") : Unapplied
+    {
+        public string[] Tags { get; init; } = [];
+    }
+
+    // Without initial values, both releases hash a command alike.
+    private sealed record PlainOrder(
+        Line[] Lines, Dictionary<string, Line> Extras, int Count, string Currency, string[] Tags) : Unapplied;
 }

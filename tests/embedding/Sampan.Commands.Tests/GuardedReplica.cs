@@ -22,7 +22,7 @@ internal sealed class GuardedReplica<TState> : IGuardHost
         (_commands, Record) = (commands, record);
         _rules = (rules ?? new()) with { Store = 1, IsRecovered = true, FreeBytes = () => FreeBytes };
         Trust = new(_rules, this);
-        Machine = new(commands, _rules, Trust, this, record);
+        Machine = CreateMachine();
         Apply(RequestFormat.EncodeOpen());
     }
 
@@ -73,7 +73,7 @@ internal sealed class GuardedReplica<TState> : IGuardHost
     {
         var snapshot = Snapshot();
         Trust = new(_rules, this);
-        Machine = new(_commands, _rules, Trust, this, Record);
+        Machine = CreateMachine();
         Machine.Install(snapshot);
     }
 
@@ -101,5 +101,11 @@ internal sealed class GuardedReplica<TState> : IGuardHost
         context.Add(isResultWanted: true);
         Machine.Apply(context, [new Command(new LogId(1, ++_index), 0, entry)]);
         return context.ResultOf(0);
+    }
+
+    private GuardedMachine<TState> CreateMachine()
+    {
+        var parts = new GuardedParts<TState>(_commands, _rules, Trust, this, Record);
+        return new(parts, new MemoryStorage<TState>(parts));
     }
 }

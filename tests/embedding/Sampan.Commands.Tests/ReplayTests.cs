@@ -121,12 +121,22 @@ public sealed class ReplayTests
     {
         var stored = File.ReadAllText(Path.Combine(RepositoryRoot.Path, "tests/compatibility/applied-record-1.txt"));
         var record = Convert.FromHexString(stored.Trim());
-        Assert.Equal(stored.Trim(), Convert.ToHexString(Crash(new Pay(1))));
+        Assert.StartsWith(stored.Trim(), Convert.ToHexString(Crash(new Pay(1))), StringComparison.Ordinal);
         Assert.Equal(2UL, AppliedRecord.TryDecode(record)?.Last.Index);
         record[^5] ^= 1;
         Assert.Equal(default(AppliedRecord) with { Build = 1 }, AppliedRecord.TryDecode(record));
         record[1] ^= 1;
         Assert.Null(AppliedRecord.TryDecode(record));
+    }
+
+    [Fact]
+    public void The_flags_behind_a_record_are_read_unless_an_earlier_release_has_overwritten_it()
+    {
+        var path = Path.Combine(RepositoryRoot.Path, "tests/compatibility/applied-record-1-flags.txt");
+        var record = Convert.FromHexString(File.ReadAllText(path).Trim());
+        Assert.True(AppliedRecord.TryDecode(record) is { Last.Index: 2, IsDisputed: true, IsCheckpointUntried: true });
+        Crash(new Pay(2)).AsSpan(..^6).CopyTo(record);
+        Assert.True(AppliedRecord.TryDecode(record) is { Last.Index: 2, IsDisputed: false });
     }
 
     private static CommandSet<Account> SetOf<TCommand>()

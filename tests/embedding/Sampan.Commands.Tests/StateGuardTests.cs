@@ -274,6 +274,18 @@ public sealed class StateGuardTests
     }
 
     [Theory]
+    [InlineData("""{"Limit":null,"IsOpen":null,"Any":null,"Count":0}""", null)]
+    [InlineData("""{"Limit":0,"IsOpen":null,"Any":null}""", "$.Limit")]
+    [InlineData("""{"Limit":null,"IsOpen":false,"Any":null}""", "$.IsOpen")]
+    [InlineData("""{"Limit":null,"IsOpen":null,"Any":0}""", "$.Any")]
+    public void Null_is_neither_zero_nor_false(string other, string? path)
+    {
+        var scan = new JsonScan(new CommandSet<Optional>().StateJson);
+        var digest = scan.Run(new("""{"Limit":null,"IsOpen":null,"Any":null}"""u8.ToArray()));
+        Assert.Equal(path, digest.FindDifference(scan.Run(new(Encoding.UTF8.GetBytes(other))).Bytes.Span));
+    }
+
+    [Theory]
     [InlineData("""[{"Item1":"bob","Item2":[2]},{"Item1":"ann","Item2":[3,1]}]""", null)]
     [InlineData("""[{"Item1":"ann","Item2":[2]},{"Item1":"bob","Item2":[1,3]}]""", "$.Value[*]")]
     [InlineData("""[{"Item1":"ann","Item2":[1,2]},{"Item1":"bob","Item2":[3]}]""", "$.Value[*]")]
@@ -425,5 +437,16 @@ public sealed class StateGuardTests
         public string Owner { get; } = Owner ?? throw new ArgumentNullException(nameof(Owner));
 
         public required int Number { get; init; }
+    }
+
+    private sealed class Optional
+    {
+        public int? Limit { get; set; }
+
+        public bool? IsOpen { get; set; }
+
+        public System.Text.Json.Nodes.JsonNode? Any { get; set; }
+
+        public int Count { get; set; }
     }
 }

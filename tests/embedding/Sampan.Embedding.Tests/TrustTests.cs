@@ -74,6 +74,25 @@ public sealed class TrustTests
     }
 
     [Fact]
+    public void Of_replicas_that_differ_only_a_majority_keeps_serving()
+    {
+        var ballots = from members in Enumerable.Range(1, 7)
+                      from agreeing in Enumerable.Range(1, members)
+                      from opposed in Enumerable.Range(0, members - agreeing + 1)
+                      from outvoting in Enumerable.Range(0, opposed + 1)
+                      from mayWait in (bool[])[false, true]
+                      select new Ballot(members, agreeing, opposed, outvoting, mayWait);
+        Assert.All(ballots, ballot =>
+        {
+            var isFinal = !ballot.MayWait || ballot.Agreeing + ballot.Opposed == ballot.Members;
+            Assert.Equal(ballot.Agreeing > ballot.Members / 2, ballot.Result == BallotResult.Agreed);
+            Assert.Equal(ballot.Outvoting > ballot.Members / 2, ballot.Result == BallotResult.Outvoted);
+            Assert.False(ballot.Result == BallotResult.Undecided && ballot.Opposed > 0 && isFinal);
+            Assert.False(ballot.Result == BallotResult.Disputed && (ballot.Opposed == 0 || !isFinal));
+        });
+    }
+
+    [Fact]
     public void An_answer_about_a_digest_has_the_fields_of_version_04()
     {
         const string Fields = "0107000000000000000100000009" + "04" + "08000000" + "05000000";
@@ -89,13 +108,19 @@ public sealed class TrustTests
     private static string? FindBrokenRule(Row row)
     {
         var (before, after) = (row.Trust, row.Next);
-        var isAlone = row.Event is TrustEvent.NoPeerServes or TrustEvent.PeerMissing && before.Compares;
+        var isAlone = row.Event is TrustEvent.NoPeerServes or TrustEvent.PeerMissing && before.Compares
+            && !before.IsDisputed && row.Doubts != Doubts.Disputed;
+        var isSettled = row.Event == TrustEvent.Settled;
+        var endsDispute = isSettled || after.IsWrong || row.Event == TrustEvent.CopyInstalled;
+        var kept = isSettled ? before.Causes & ~Doubts.Disputed : before.Causes;
         var isUnverified = before.Has(Doubts.LostRecord)
             || (before.Has(Doubts.Crashed) && row.Event == TrustEvent.PeerMissing);
         var isHarmless = !before.Has(Doubts.LostRecord | Doubts.Crashed) && row.Doubts == Doubts.None;
         (bool IsBroken, string Rule)[] rules =
         [
-            (!after.Serves && !after.Causes.HasFlag(before.Causes), "No doubt hides another one"),
+            (!after.Serves && !after.Causes.HasFlag(kept), "No doubt hides another one"),
+            (before.IsDisputed && !after.IsDisputed && !endsDispute, "Only a majority or an operator ends a dispute"),
+            (isSettled && !before.IsDisputed && after != before, "A settlement ends nothing but a dispute"),
             (before.IsWrong && !after.IsWrong && row.Event != TrustEvent.CopyInstalled, "Only a copy repairs"),
             (row.Event == TrustEvent.CopyInstalled && !after.Serves, "A copy ends all doubts"),
             (row.Event == TrustEvent.Found && after.Has(Doubts.Wrong) != after.IsWrong, "A wrong state does not serve"),

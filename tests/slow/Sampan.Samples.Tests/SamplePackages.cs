@@ -27,13 +27,14 @@ public sealed class SamplePackages : IAsyncLifetime
         "Testing", "Transport", "Npgsql", "Cli", "Quartz", "RateLimiting", "Answers", "Wire",
         "Messages", "Queue", "Queue.Catalog", "Queue.Machine", "Npgsql.EntityFrameworkCore",
         "Messages.EntityFrameworkCore", "Operations", "Transactions", "Transactions.EntityFrameworkCore",
+        "Rocks", "Sqlite",
     ];
 
     private static readonly string[] _samples =
     [
         "Trips/Trips", "Trips/Trips.Tests", "Counter", "EmbeddedKv", "Elector", "Grains", "Invoices", "KeyValues",
         "Orders/Orders", "Orders/Payments", "Orders/AppHost", "Cells/Gateway", "Cells/Shop", "EveryPart", "Reminders",
-        "Wallet", "ReplicatedSqlite/Ledger", "ReplicatedSqlite/Ledger.Tests",
+        "Wallet", "ReplicatedSqlite/Ledger", "ReplicatedSqlite/Ledger.Tests", "ReplicatedRocks",
     ];
 
     private readonly string _folder = Directory.CreateTempSubdirectory("sampan-samples-").FullName;

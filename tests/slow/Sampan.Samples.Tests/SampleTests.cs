@@ -26,6 +26,19 @@ public sealed class SampleTests(SamplePackages packages) : IDisposable
     }
 
     [Fact]
+    public async Task A_booking_gets_all_its_rooms_or_none_and_keeps_them_when_it_is_killed()
+    {
+        var hotel = await StartAloneAsync("ReplicatedRocks");
+        Assert.Equal("2", await hotel.PostAsync("/bookings", """{"day":7,"name":"ann","rooms":["A1","A2"]}"""));
+        var refusal = await Record.ExceptionAsync(
+            () => hotel.PostAsync("/bookings", """{"day":7,"name":"bob","rooms":["A3","A2"]}"""));
+        Assert.Contains("A2 is taken", refusal?.Message);
+        hotel.Kill();
+        hotel = await StartAloneAsync("ReplicatedRocks");
+        Assert.Equal("""{"A1":"ann","A2":"ann"}""", await hotel.GetAsync("/days/7"));
+    }
+
+    [Fact]
     public async Task The_database_loses_its_leader_grows_and_shrinks_without_losing_a_key()
     {
         var stores = await StartClusterAsync("EmbeddedKv");

@@ -2,6 +2,7 @@ using System.Buffers.Binary;
 using System.Security.Cryptography;
 using System.Text.Json;
 using Sampan.Base;
+using Sampan.Shapes;
 
 namespace Sampan.Json;
 
@@ -11,31 +12,56 @@ namespace Sampan.Json;
 /// </summary>
 /// <remarks>
 /// A retry can come from another version of the application. So the order of properties does not count, and neither
-/// does a property of the command with the default value of its type, which the other version may not have.
+/// does a property with its initial value, which the other version may not have.
 /// </remarks>
-internal static class CommandHash
+internal sealed class CommandHash
 {
+    private readonly ByteWriter _writer = new();
+    private readonly StoredType _type;
+    private readonly bool _omitsInitial;
+    private bool _hasOmittedInitial;
+    private bool _hasKeptDefault;
+
+    private CommandHash(StoredType type, bool omitsInitial)
+    {
+        _type = type;
+        _omitsInitial = omitsInitial;
+    }
+
     /// <summary>Returns the hash of a command whose enums are written as names.</summary>
-    public static UInt128 Of(StoredType type, byte[] json)
+    /// <returns>
+    /// The hash, and the one under which release 0.4 has stored the same command, if that is another one. That release
+    /// omitted <c>0</c>, <c>false</c> and <c>null</c> instead of initial values. Where these are data, its hash also
+    /// fits a different command, and is not returned.
+    /// </returns>
+    public static (UInt128 Hash, UInt128? Earlier) Of(StoredType type, byte[] json)
     {
         using var document = JsonDocument.Parse(json, new() { MaxDepth = JsonContract.DepthMax });
-        var writer = new ByteWriter();
-        writer.Bytes(type.Name);
-        if (document.RootElement.ValueKind == JsonValueKind.Object)
+        var current = new CommandHash(type, omitsInitial: true);
+        var hash = current.Compute(document.RootElement);
+        return current is { _hasOmittedInitial: true, _hasKeptDefault: false }
+            ? (hash, new CommandHash(type, omitsInitial: false).Compute(document.RootElement))
+            : (hash, null);
+    }
+
+    private UInt128 Compute(JsonElement command)
+    {
+        _writer.Bytes(_type.Name);
+        if (command.ValueKind == JsonValueKind.Object)
         {
-            Write(writer, document.RootElement.EnumerateObject().Where(property => !IsDefault(type, property)));
+            WriteProperties(command, _type.Shape.Root, isCommand: true);
         }
         else
         {
-            Write(writer, document.RootElement);
+            Write(command, _type.Shape.Root);
         }
 
-        return BinaryPrimitives.ReadUInt128LittleEndian(SHA256.HashData(writer.Written));
+        return BinaryPrimitives.ReadUInt128LittleEndian(SHA256.HashData(_writer.Written));
     }
 
-    private static bool IsDefault(StoredType type, JsonProperty property)
+    private bool IsDefault(JsonProperty property)
     {
-        if (type.Json.Properties.FirstOrDefault(one => property.NameEquals(one.Name)) is not { } declared)
+        if (_type.Json.Properties.FirstOrDefault(one => property.NameEquals(one.Name)) is not { } declared)
         {
             return false;
         }
@@ -48,36 +74,58 @@ internal static class CommandHash
         return property.Value.GetRawText() is "0" or "false";
     }
 
-    private static void Write(ByteWriter writer, IEnumerable<JsonProperty> properties)
+    private bool Omits(JsonProperty property, TypeShape owner, bool isCommand)
     {
-        foreach (var property in properties.OrderBy(property => property.Name, StringComparer.Ordinal))
+        var isDefault = isCommand && IsDefault(property);
+        if (!_omitsInitial || owner.Initial?.GetValueOrDefault(property.Name) is not { } initial)
         {
-            writer.Byte((byte)':');
-            writer.Text(property.Name);
-            Write(writer, property.Value);
+            return isDefault;
         }
 
-        writer.Byte((byte)'}');
+        var isInitial = string.Equals(property.Value.GetRawText(), initial, StringComparison.Ordinal);
+        _hasOmittedInitial |= isInitial && !isDefault;
+        _hasKeptDefault |= isDefault && !isInitial;
+        return isInitial;
     }
 
-    private static void Write(ByteWriter writer, JsonElement value)
+    private TypeShape DerivedOf(JsonElement value, TypeShape declared) =>
+        declared.Discriminator is { } discriminator && value.TryGetProperty(discriminator, out var name)
+        && declared.Derived?.TryGetValue(name.ToString(), out var position) == true
+            ? _type.Shape[position]
+            : declared;
+
+    private void WriteProperties(JsonElement value, TypeShape declared, bool isCommand)
     {
-        writer.Byte((byte)value.ValueKind);
+        var owner = DerivedOf(value, declared);
+        var kept = value.EnumerateObject().Where(property => !Omits(property, owner, isCommand));
+        foreach (var property in kept.OrderBy(property => property.Name, StringComparer.Ordinal))
+        {
+            _writer.Byte((byte)':');
+            _writer.Text(property.Name);
+            Write(property.Value, _type.Shape[owner.Properties?.GetValueOrDefault(property.Name) ?? owner.Element]);
+        }
+
+        _writer.Byte((byte)'}');
+    }
+
+    private void Write(JsonElement value, TypeShape shape)
+    {
+        _writer.Byte((byte)value.ValueKind);
         switch (value.ValueKind)
         {
             case JsonValueKind.Object:
-                Write(writer, value.EnumerateObject());
+                WriteProperties(value, shape, isCommand: false);
                 break;
             case JsonValueKind.Array:
-                writer.Int32(value.GetArrayLength());
+                _writer.Int32(value.GetArrayLength());
                 foreach (var item in value.EnumerateArray())
                 {
-                    Write(writer, item);
+                    Write(item, _type.Shape[shape.Element]);
                 }
 
                 break;
             default:
-                writer.Text(value.ToString());
+                _writer.Text(value.ToString());
                 break;
         }
     }

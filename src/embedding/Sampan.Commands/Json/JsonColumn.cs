@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Collections.Immutable;
 using System.Text;
 using System.Text.Json;
+using System.Text.Json.Nodes;
 using System.Text.Json.Serialization.Metadata;
 
 namespace Sampan.Json;
@@ -18,11 +19,14 @@ internal sealed class JsonColumn
         typeof(ConcurrentBag<>),
     ];
 
+    private static readonly Type[] _open = [typeof(object), typeof(JsonElement), typeof(JsonNode), typeof(JsonValue)];
+
     private readonly JsonColumn? _parent;
     private readonly List<JsonColumn> _all;
     private readonly Dictionary<string, JsonColumn?> _derived = new(StringComparer.Ordinal);
     private readonly Dictionary<long, JsonColumn[]> _values = [];
     private readonly Dictionary<string, long?> _named = new(StringComparer.Ordinal);
+    private readonly bool _mayBeZeroOrNull;
     private (JsonColumn Column, long Value)[]? _members;
     private int? _alwaysWritten;
     private JsonColumn? _whole;
@@ -35,6 +39,8 @@ internal sealed class JsonColumn
         IsSet = info is { Type.IsGenericType: true } && _sets.Contains(info.Type.GetGenericTypeDefinition());
         IsEnum = info is { Type.IsEnum: true } && Enum.GetNames(info.Type).Length > 0;
         IsTime = info?.Type == typeof(DateTime);
+        _mayBeZeroOrNull = info is { Kind: JsonTypeInfoKind.None, Type: var type }
+            && (Nullable.GetUnderlyingType(type) is not null || _open.Contains(type));
         Size = new ObjectSize(info);
         all.Add(this);
     }
@@ -101,6 +107,14 @@ internal sealed class JsonColumn
             Id = Hash64.Join(Id, JsonShape.HashOfNames(type)),
             IsOfWholeElements = true,
         }
+        : null;
+
+    /// <summary>
+    /// The places of <c>0</c> and <c>false</c>, if the values can also be null. The sum of this column treats all three
+    /// as absent, because JSON can omit a default value.
+    /// </summary>
+    public JsonColumn? Zeros => _mayBeZeroOrNull
+        ? field ??= new JsonColumn(this, Path, info: null, _all) { Id = Hash64.Join(Id, "zeros"u8) }
         : null;
 
     /// <summary>Returns the same column for a derived type; null if its name is unknown.</summary>

@@ -141,6 +141,18 @@ internal sealed class JsonScan
         _total += hash;
     }
 
+    private void AddPlain(ref Utf8JsonReader reader, JsonColumn column, ulong place)
+    {
+        var token = reader.TokenType;
+        var hash = HashOf(ref reader, column.IsTime, place);
+        Add(column, hash);
+        if (column.Zeros is { } zeros)
+        {
+            zeros.IsMet = true;
+            zeros.Sum += hash == 0 && token != JsonTokenType.Null ? Hash64.Join(place, (ulong)token) : 0;
+        }
+    }
+
     private bool TryAddEnum(ref Utf8JsonReader reader, JsonColumn column, ulong place)
     {
         if (reader.TokenType == JsonTokenType.Number && reader.TryGetInt64(out var value))
@@ -183,7 +195,7 @@ internal sealed class JsonScan
                 VisitElements(ref reader, column, place);
                 break;
             case var _ when !column.IsEnum || !TryAddEnum(ref reader, column, place):
-                Add(column, HashOf(ref reader, column.IsTime, place));
+                AddPlain(ref reader, column, place);
                 break;
             default:
                 break;

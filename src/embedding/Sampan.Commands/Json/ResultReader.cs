@@ -28,7 +28,7 @@ internal static class ResultReader
             ResultKind.IdsFull => throw new RaftException(
                 RaftErrorCode.NoSpace,
                 RequestOutcome.NotApplied,
-                $"The results that the group keeps for command IDs fill {Sessions.CommandIdTable.BytesMax >> 20} MiB. "
+                $"The results that the group keeps for command IDs fill {Sessions.KeptId.BytesMax >> 20} MiB. "
                 + "Retry when some IDs have expired, and use a shorter retention or more groups."),
             _ => throw new RaftException(
                 RaftErrorCode.SessionEnded,

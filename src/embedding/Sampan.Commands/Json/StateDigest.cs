@@ -19,6 +19,9 @@ internal sealed class StateDigest
         Bytes = writer.Finish();
     }
 
+    /// <summary>The columns.</summary>
+    public IReadOnlyList<JsonColumn.Total> Columns => _columns;
+
     /// <summary>For each column, the hash of its path (8) and of its values (8).</summary>
     public ReadOnlyMemory<byte> Bytes { get; }
 
@@ -34,6 +37,10 @@ internal sealed class StateDigest
         return _columns.Where(column => sums.GetValueOrDefault(column.Id, column.Sum) != column.Sum)
             .Select(column => StoredJson.Clean(column.Path)).FirstOrDefault();
     }
+
+    /// <summary>Whether the <see cref="Bytes"/> of another digest have a column of this one.</summary>
+    public bool SharesColumn(ReadOnlySpan<byte> other) =>
+        Decode(other).Keys.Intersect(_columns.Select(column => column.Id)).Any();
 
     /// <summary>Whether the <see cref="Bytes"/> of two digests have no difference.</summary>
     public static bool AreAlike(ReadOnlySpan<byte> one, ReadOnlySpan<byte> other)

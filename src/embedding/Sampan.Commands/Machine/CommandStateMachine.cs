@@ -142,6 +142,12 @@ internal sealed class CommandStateMachine<TState> : IStateMachine
             return RequestFormat.EncodeOpened(command.Position.Index);
         }
 
+        if (RequestFormat.IsExpansion(bytes) && Sessions.Storage is { } storage)
+        {
+            storage.Expand();
+            return [];
+        }
+
         if (!RequestFormat.TryReadCommand(RequestFormat.WithoutId(bytes), out var position))
         {
             throw new InvalidDataException(
@@ -167,7 +173,7 @@ internal sealed class CommandStateMachine<TState> : IStateMachine
             (type, result) = Run(State, RequestFormat.NamedPartOf(bytes), command);
             if (claim is not null)
             {
-                Sessions.EnsureIds().Add(claim.Value, result, command.TimeTicks);
+                Sessions.EnsureIds().Add(KeptId.Of(claim.Value, result, command.TimeTicks));
             }
         }
 
@@ -186,12 +192,16 @@ internal sealed class CommandStateMachine<TState> : IStateMachine
         }
 
         var time = new DateTimeOffset(entry.TimeTicks, TimeSpan.Zero);
+        var atomic = state as IAtomicState;
+        atomic?.BeginCommand();
         try
         {
             command.Run(state, new CommandContext(entry.Position, time), _result);
+            atomic?.KeepCommand();
         }
         catch (CommandException refusal)
         {
+            atomic?.UndoCommand();
             _result.Refuse(ResultKind.Refused, refusal.Message);
         }
         catch (Exception exception) when (Describe(type, entry.Position, exception) is { } description)

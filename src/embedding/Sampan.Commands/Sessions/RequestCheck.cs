@@ -12,15 +12,20 @@ internal static class RequestCheck
 {
     /// <summary>
     /// Returns the name of a command, known or not; empty if it has none that this version of Sampan can read, and null
-    /// if it opens a session, checks the state or is a fence, which needs no name.
+    /// if it opens a session, checks or chooses the state, or is a fence, which needs no name.
     /// </summary>
     public static string? NameOf<TState>(CommandSet<TState> commands, ReadOnlySpan<byte> command)
         where TState : class, new()
     {
         if (RequestFormat.IsOpen(command) || RequestFormat.ReadCheck(command) is not null
-            || RequestFormat.IsFence(command))
+            || RequestFormat.ReadChoice(command) is not null || RequestFormat.IsFence(command))
         {
             return null;
+        }
+
+        if (RequestFormat.IsExpansion(command))
+        {
+            return RequestFormat.ExpansionName;
         }
 
         command = RequestFormat.WithoutId(command);

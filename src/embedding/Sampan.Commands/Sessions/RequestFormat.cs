@@ -11,8 +11,9 @@ namespace Sampan.Sessions;
 /// has no further bytes; its result is <see cref="ResultKind.Opened"/> and the session (8), which is the index of this
 /// entry. 2 is a command: session (8), sequence number (8), lowest unanswered sequence number of the
 /// session (8), length of the name (1), name, JSON. 3 is a command with an ID of its caller: length of the ID (1), ID,
-/// retention (8), hash (16), and a command that starts with 2. A query starts with 1: length of the name (1), name,
-/// JSON; or with 2, which asks for the result of a command: session (8), sequence number (8).
+/// retention (8), hash (16), and a command that starts with 2. 4 expands the records of a state on disk, and has no
+/// further bytes. A query starts with 1: length of the name (1), name, JSON; or with 2, which asks for the result of a
+/// command: session (8), sequence number (8).
 /// </summary>
 internal static class RequestFormat
 {
@@ -31,6 +32,10 @@ internal static class RequestFormat
     /// <summary>A query for the result of a command.</summary>
     public const byte Result = 2;
 
+    /// <summary>The name under which stores tell that they can apply <see cref="EncodeExpansion"/>.</summary>
+    public const string ExpansionName = "sampan:records-2";
+
+    private const byte Expansion = 4;
     private const int CommandHeaderBytes = 25;
     private const int IdHeaderBytes = 26;
 
@@ -76,6 +81,24 @@ internal static class RequestFormat
         && NamedPartOf(bytes) is [0, 0, .. { Length: sizeof(ulong) } proposer]
             ? BinaryPrimitives.ReadUInt64LittleEndian(proposer)
             : null;
+
+    /// <summary>Encodes an entry that ends a dispute of the replicas in favor of the state of a store.</summary>
+    public static byte[] EncodeChoice(ulong store) => EncodeCommand([], [0, 0, .. BitConverter.GetBytes(store)]);
+
+    /// <summary>Reads the store of such an entry. Returns null for other entries.</summary>
+    public static ulong? ReadChoice(ReadOnlySpan<byte> bytes) =>
+        TryReadCommand(bytes, out var position) && position.Session == 0
+        && NamedPartOf(bytes) is [0, 0, 0, .. { Length: sizeof(ulong) } store]
+            ? BinaryPrimitives.ReadUInt64LittleEndian(store)
+            : null;
+
+    /// <summary>
+    /// Encodes the entry behind which a state on disk has records of format 2, and IDs without limit.
+    /// </summary>
+    public static byte[] EncodeExpansion() => [Expansion];
+
+    /// <summary>Whether these bytes are that entry.</summary>
+    public static bool IsExpansion(ReadOnlySpan<byte> bytes) => bytes is [Expansion];
 
     /// <summary>Sets the position of a command in its session.</summary>
     public static void Place(Memory<byte> command, SessionPosition position)

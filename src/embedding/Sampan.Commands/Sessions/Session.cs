@@ -1,3 +1,5 @@
+using Sampan.Base;
+
 namespace Sampan.Sessions;
 
 /// <summary>What the group knows of one caller: the results that it may still ask for.</summary>
@@ -18,6 +20,9 @@ internal sealed class Session
     /// <summary>The time stamp of its last entry.</summary>
     public long UsedTicks { get; set; }
 
+    /// <summary>Its place in the order of use. Only one table can compare these numbers.</summary>
+    public long Order { get; set; }
+
     /// <summary>Commands below this number are answered; their results are not stored.</summary>
     public ulong Unanswered { get; private set; } = 1;
 
@@ -27,6 +32,37 @@ internal sealed class Session
 
     /// <summary>Number of stored results.</summary>
     public int Count => _results.Count;
+
+    /// <summary>Reads what <see cref="Write"/> has written.</summary>
+    public static Session Read(ref ByteReader reader)
+    {
+        var session = new Session(reader.UInt64(), reader.Int64());
+        session.Confirm(reader.UInt64());
+        for (var left = reader.Count(); left > 0 && !reader.IsDamaged; left--)
+        {
+            if (!session._results.TryAdd(reader.UInt64(), reader.Raw(reader.Count()).ToArray()))
+            {
+                reader.Fail();
+            }
+        }
+
+        return session;
+    }
+
+    /// <summary>
+    /// Writes the ID (8), time stamp (8), lowest unanswered number (8), number of results (4), and each result:
+    /// sequence number (8), length (4), bytes.
+    /// </summary>
+    public void Write(ByteWriter writer)
+    {
+        writer.UInt64(Id, (ulong)UsedTicks, Unanswered);
+        writer.Int32(Count);
+        foreach (var (sequence, result) in Results)
+        {
+            writer.UInt64(sequence);
+            writer.Bytes(result);
+        }
+    }
 
     /// <summary>Whether the command was applied before. Its result is null if its caller had the answer.</summary>
     public bool WasApplied(ulong sequence, out byte[]? result) =>

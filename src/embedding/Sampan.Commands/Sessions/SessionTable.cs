@@ -1,5 +1,3 @@
-using System.Buffers;
-using System.Buffers.Binary;
 using Sampan.Base;
 
 namespace Sampan.Sessions;
@@ -28,6 +26,7 @@ internal sealed class SessionTable
     private readonly Dictionary<ulong, LinkedListNode<Session>> _byId = [];
     private readonly LinkedList<Session> _byUse = [];
     private readonly TimeSpan _lifetime;
+    private long _lastOrder;
 
     /// <summary>An empty table.</summary>
     public SessionTable()
@@ -41,14 +40,26 @@ internal sealed class SessionTable
     /// <summary>Number of sessions.</summary>
     public int Count => _byId.Count;
 
-    /// <summary>The IDs of callers; null until the first command with one.</summary>
+    /// <summary>The IDs of callers in memory; null until the first command with one.</summary>
     public CommandIdTable? Ids { get; private set; }
 
-    /// <summary>Returns the IDs, for a command that has one.</summary>
-    public CommandIdTable EnsureIds() => Ids ??= new() { TracksAdded = TracksAddedIds };
+    /// <summary>The storage of a state on disk, which keeps the IDs instead.</summary>
+    public ISessionStorage? Storage { get; set; }
 
-    /// <summary>See <see cref="CommandIdTable.TracksAdded"/>.</summary>
-    public bool TracksAddedIds { get; init; }
+    /// <summary>The sessions, from the last used one to the first.</summary>
+    public IEnumerable<Session> LatestFirst
+    {
+        get
+        {
+            for (var node = _byUse.Last; node is not null; node = node.Previous)
+            {
+                yield return node.Value;
+            }
+        }
+    }
+
+    /// <summary>Returns the IDs, for a command that has one.</summary>
+    public ICommandIds EnsureIds() => Storage?.Ids ?? (Ids ??= new());
 
     /// <summary>Opens a session by the entry at an index.</summary>
     public void Open(ulong index, long timeTicks)
@@ -59,7 +70,7 @@ internal sealed class SessionTable
             RemoveOldest();
         }
 
-        _byId.Add(index, _byUse.AddLast(new Session(index, timeTicks)));
+        Append(new Session(index, timeTicks) { Order = _lastOrder + 1 });
     }
 
     /// <summary>Finds the session of a command that arrives now; null if it has ended.</summary>
@@ -72,6 +83,7 @@ internal sealed class SessionTable
         }
 
         node.Value.UsedTicks = timeTicks;
+        node.Value.Order = ++_lastOrder;
         if (node != _byUse.Last)
         {
             _byUse.Remove(node);
@@ -85,43 +97,25 @@ internal sealed class SessionTable
     public Session? Find(ulong id) => _byId.GetValueOrDefault(id)?.Value;
 
     /// <summary>
-    /// Encodes all sessions: format (1) = 1, then for each, by last use: ID (8), time stamp (8), lowest unanswered
-    /// number (8), number of results (4), and each result: sequence number (8), length (4), bytes.
-    /// Format 2 has the <see cref="Ids"/> before the sessions.
+    /// Encodes all sessions: format (1) = 1, then each <see cref="Session"/>, by last use. Format 2 has the
+    /// <see cref="Ids"/> before the sessions.
     /// </summary>
-    public byte[] Encode() => Encode(Ids);
-
-    /// <summary>Encodes the sessions in format 1, for a state that stores its IDs separately.</summary>
-    public byte[] EncodeWithoutIds() => Encode(ids: null);
-
-    private byte[] Encode(CommandIdTable? ids)
+    public byte[] Encode()
     {
-        var buffer = new ArrayBufferWriter<byte>();
-        buffer.GetSpan(1)[0] = ids is null ? Format : FormatWithIds;
-        buffer.Advance(1);
-        buffer.Write<byte>(ids?.Encode());
+        var writer = new ByteWriter();
+        writer.Byte(Ids is null ? Format : FormatWithIds);
+        Ids?.Write(writer);
         foreach (var session in _byUse)
         {
-            Write(buffer, session.Id);
-            Write(buffer, (ulong)session.UsedTicks);
-            Write(buffer, session.Unanswered);
-            Write(buffer, session.Count);
-            foreach (var (sequence, result) in session.Results)
-            {
-                Write(buffer, sequence);
-                Write(buffer, result.Length);
-                buffer.Write(result);
-            }
+            session.Write(writer);
         }
 
-        return buffer.WrittenSpan.ToArray();
+        return writer.Finish();
     }
 
     /// <summary>Replaces all sessions. Throws an <see cref="InvalidDataException"/> for other bytes.</summary>
     public void Decode(ReadOnlySpan<byte> bytes)
     {
-        _byId.Clear();
-        _byUse.Clear();
         if (bytes is not [Format or FormatWithIds, ..])
         {
             throw new InvalidDataException(
@@ -136,23 +130,39 @@ internal sealed class SessionTable
             throw new InvalidDataException("The command IDs of the snapshot are damaged.");
         }
 
-        var rest = bytes[^reader.Left..];
-        while (rest.Length > 0)
+        var sessions = new List<Session>();
+        while (reader.HasMore)
         {
-            var session = new Session(ReadUInt64(ref rest), (long)ReadUInt64(ref rest));
-            session.Confirm(ReadUInt64(ref rest));
-            for (var left = ReadInt32(ref rest); left > 0; left--)
-            {
-                session.Add(ReadUInt64(ref rest), Take(ref rest, ReadInt32(ref rest)).ToArray());
-            }
-
-            _byId.Add(session.Id, _byUse.AddLast(session));
+            sessions.Add(Session.Read(ref reader));
+            sessions[^1].Order = sessions.Count;
         }
+
+        Restore(reader.IsDamaged
+            ? throw new InvalidDataException("The sessions of the snapshot are truncated.")
+            : sessions);
+    }
+
+    /// <summary>Replaces all sessions with stored ones.</summary>
+    public void Restore(IEnumerable<Session> sessions)
+    {
+        _byId.Clear();
+        _byUse.Clear();
+        _lastOrder = 0;
+        foreach (var session in sessions.OrderBy(session => session.Order))
+        {
+            Append(session);
+        }
+    }
+
+    private void Append(Session session)
+    {
+        _byId.Add(session.Id, _byUse.AddLast(session));
+        _lastOrder = session.Order;
     }
 
     private void EndOld(long timeTicks)
     {
-        Ids?.EndOld(timeTicks);
+        (Storage?.Ids ?? Ids)?.EndOld(timeTicks);
         while (_byUse.First is { } oldest && timeTicks - oldest.Value.UsedTicks > _lifetime.Ticks)
         {
             RemoveOldest();
@@ -165,36 +175,7 @@ internal sealed class SessionTable
         {
             _byId.Remove(oldest.Value.Id);
             _byUse.RemoveFirst();
+            Storage?.OnEnded(oldest.Value.Id);
         }
-    }
-
-    private static void Write(ArrayBufferWriter<byte> buffer, ulong value)
-    {
-        BinaryPrimitives.WriteUInt64LittleEndian(buffer.GetSpan(8), value);
-        buffer.Advance(8);
-    }
-
-    private static void Write(ArrayBufferWriter<byte> buffer, int value)
-    {
-        BinaryPrimitives.WriteInt32LittleEndian(buffer.GetSpan(4), value);
-        buffer.Advance(4);
-    }
-
-    private static ulong ReadUInt64(ref ReadOnlySpan<byte> rest) =>
-        BinaryPrimitives.ReadUInt64LittleEndian(Take(ref rest, 8));
-
-    private static int ReadInt32(ref ReadOnlySpan<byte> rest) =>
-        BinaryPrimitives.ReadInt32LittleEndian(Take(ref rest, 4));
-
-    private static ReadOnlySpan<byte> Take(ref ReadOnlySpan<byte> rest, int length)
-    {
-        if (length < 0 || length > rest.Length)
-        {
-            throw new InvalidDataException("The sessions of the snapshot are truncated.");
-        }
-
-        var taken = rest[..length];
-        rest = rest[length..];
-        return taken;
     }
 }

@@ -37,12 +37,15 @@ internal sealed class StreamClient<TState>(CommandSet<TState> commands, CommandS
         }
 
         Memory<byte> bytes;
+        byte[]? earlier = null;
         try
         {
             bytes = commands.Encode(command, refusesLoss: true);
             if (id is not null)
             {
-                bytes = RequestFormat.AddId(bytes.Span, id, commands.HashOf(command));
+                var hashes = commands.HashOf(command);
+                earlier = hashes.Earlier is { } hash ? RequestFormat.AddId(bytes.Span, id, hash) : null;
+                bytes = RequestFormat.AddId(bytes.Span, id, hashes.Hash);
             }
         }
         catch (Exception thrown) when (UserCode.MayThrow(thrown))
@@ -50,9 +53,29 @@ internal sealed class StreamClient<TState>(CommandSet<TState> commands, CommandS
             return ValueTask.FromException<TResult>(thrown);
         }
 
+        var outcome = AddAsync<TResult>(bytes, term, cancellation);
+        return new(earlier is null ? outcome : CompareAgainAsync(outcome, earlier, term, cancellation));
+    }
+
+    private Task<TResult> AddAsync<TResult>(Memory<byte> bytes, ulong? term, CancellationToken cancellation)
+    {
         var call = new TypedCommand<TResult>(bytes, term, commands.Json);
         stream.Add(call, cancellation);
-        return new ValueTask<TResult>(call.Outcome);
+        return call.Outcome;
+    }
+
+    // The group can remember the same command under its earlier hash.
+    private async Task<TResult> CompareAgainAsync<TResult>(
+        Task<TResult> first, byte[] earlier, ulong? term, CancellationToken cancellation)
+    {
+        try
+        {
+            return await first.ConfigureAwait(false);
+        }
+        catch (RaftException conflict) when (conflict.Code == RaftErrorCode.IdConflict)
+        {
+            return await AddAsync<TResult>(earlier, term, cancellation).ConfigureAwait(false);
+        }
     }
 
     /// <summary>Sends a query and returns its answer.</summary>

@@ -81,6 +81,13 @@ internal sealed class CheckpointWriter : IPreparedWriter
         return _next < _files.Count;
     }
 
+    /// <summary>Lets the checkpoint complete without a reader. It replaces <see cref="Dispose"/>.</summary>
+    public void Abandon()
+    {
+        _isDisposed = true;
+        _folder.Unpin(_id);
+    }
+
     /// <inheritdoc/>
     public void Dispose()
     {

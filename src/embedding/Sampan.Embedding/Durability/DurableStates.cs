@@ -13,23 +13,18 @@ internal sealed class DurableStates(StoreHost host, IFileSystem files, string da
     : IAttachedFiles, IDisposable
 {
     private readonly ConcurrentDictionary<GroupId, Lazy<StateFolder>> _folders = new();
-    private readonly ConcurrentDictionary<GroupId, (IDurableMachine Machine, GuardedGroup Group)> _open = new();
+    private readonly ConcurrentDictionary<GroupId, (IDiskStorage Storage, GuardedGroup Group)> _open = new();
 
     /// <summary>Opens the state of a group.</summary>
-    public IStateMachine Create<TState>(GuardedGroup group, CommandSet<TState> commands, SampanGroups declared)
+    public GuardedMachine<TState> Create<TState>(GuardedGroup group, GuardedParts<TState> parts, SampanGroups declared)
         where TState : class, new()
     {
         Close(group.Id);
-        var folder = FolderOf(group.Id);
-        var context = new DurableStateContext
-        {
-            Directory = folder.StatePath,
-            Group = group.Id.Value,
-            Services = declared.Services ?? new NoServices(),
-        };
-        var machine = new DurableMachine<TState>(commands, group, folder, host, context);
-        _open[group.Id] = (machine, group);
-        return machine;
+        var services = declared.Services ?? new NoServices();
+        var storage = new DiskStorage<TState>(parts, group, FolderOf(group.Id), host, directory =>
+            new() { Directory = directory, Group = group.Id.Value, Services = services });
+        _open[group.Id] = (storage, group);
+        return new GuardedDiskMachine<TState>(parts, storage);
     }
 
     /// <summary>Disposes the state of a group, and deletes its files.</summary>
@@ -60,9 +55,11 @@ internal sealed class DurableStates(StoreHost host, IFileSystem files, string da
             ? new CheckpointSink(FolderOf(group), snapshot.Meta.Last.Index, list)
             : null;
 
-    /// <summary>Lets the states commit that have had no further commands.</summary>
+    /// <summary>
+    /// Wakes the states that have work but no further commands, such as a commit or the end of a pause.
+    /// </summary>
     public Task CommitAsync(CancellationToken stopping) => Task.WhenAll(
-        _open.Values.Where(one => one.Machine.HasChanges).OrderBy(one => one.Group.Id)
+        _open.Values.Where(one => one.Storage.NeedsStep).OrderBy(one => one.Group.Id)
             .Select(one => one.Group.WakeAsync(stopping)));
 
     /// <summary>Deletes the checkpoints that are no longer needed.</summary>
@@ -85,7 +82,7 @@ internal sealed class DurableStates(StoreHost host, IFileSystem files, string da
 
     private void Close(GroupId group)
     {
-        if (_open.TryRemove(group, out var open) && UserCode.Try(open.Machine.Dispose) is { } thrown)
+        if (_open.TryRemove(group, out var open) && UserCode.Try(open.Storage.Dispose) is { } thrown)
         {
             log.StateProblem(group.Value, "The state has failed while it was disposed.", thrown);
         }

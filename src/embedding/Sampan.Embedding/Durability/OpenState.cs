@@ -1,6 +1,7 @@
 using Sampan.Composition;
 using Sampan.Guarding;
 using Sampan.Json;
+using Sampan.Machine;
 
 namespace Sampan.Durability;
 
@@ -8,54 +9,66 @@ namespace Sampan.Durability;
 /// One opened instance of an application's state, and the work on its frozen data, which ends before the instance is
 /// disposed. Only the thread that applies commands uses it.
 /// </summary>
-internal sealed class OpenState(IDurableState state, GuardedGroup group, StateFolder folder, StoreHost host)
+/// <param name="state">The instance.</param>
+/// <param name="group">Its group.</param>
+/// <param name="folder">Its files.</param>
+/// <param name="host">Its store.</param>
+/// <param name="readIndex">Opens another instance in a directory, and returns the index of its last commit.</param>
+internal sealed class OpenState(
+    IDurableState state, GuardedGroup group, StateFolder folder, StoreHost host, Func<string, ulong> readIndex)
     : IDisposable
 {
     private readonly List<FrozenWork> _works = [];
     private FrozenWork? _digest;
     private bool _isDisposed;
 
-    /// <summary>The instance.</summary>
-    public IDurableState State => state;
+    /// <summary>Whether the replicas of the state can be compared.</summary>
+    public bool HasDigest => state is IColumnDigests or IComparableState;
 
-    /// <summary>Freezes the committed state. With the index 0, the result is a backup.</summary>
-    public CheckpointWriter BeginCheckpoint(ulong index)
+    /// <summary>Freezes the state, which has committed an index.</summary>
+    public CheckpointWriter BeginCheckpoint(ulong index, bool isBackup)
     {
-        var writer = new CheckpointWriter(
-            folder, new CheckpointId(index, host.NextRandom()), path => Freeze(() => state.BeginCheckpoint(path)));
-        group.RunAside(() => Report("write a checkpoint", writer.Prepare(state.IsImmutable, host.Jobs.Stopping)));
+        var id = new CheckpointId(isBackup ? 0 : index, host.NextRandom());
+        var writer = new CheckpointWriter(folder, id, path => Freeze(() =>
+        {
+            var complete = state.BeginCheckpoint(path);
+            return cancellation =>
+            {
+                complete(cancellation);
+                cancellation.ThrowIfCancellationRequested();
+                Verify(path, index);
+            };
+        }));
+        group.RunAside(() => OnCheckpoint(writer.Prepare(state.IsImmutable, host.Jobs.Stopping)));
         return writer;
     }
 
-    /// <summary>Computes the digest of the committed state for a check entry, while the group continues.</summary>
-    public void BeginDigest(IComparableState comparable, ulong index, ulong lastIndex)
+    /// <summary>Computes the digest of the committed state for a check, while the group continues.</summary>
+    public void BeginDigest(StateCheck check)
     {
-        var isBusy = _digest is { HasEnded: false };
-        var check = new StateCheck(index, lastIndex, group.Trust.CommandBytes, IsOwn: false, isBusy ? new([]) : null);
-        group.Trust.Change(facts => facts.With(check));
-        if (isBusy)
+        var digest = new StateDigest([]);
+        if (_digest is { HasEnded: false })
         {
+            group.Trust.Change(facts => facts.With(check with { Digest = digest }));
             return;
         }
 
-        var digest = new StateDigest([]);
+        group.Trust.Change(facts => facts.With(check));
         var work = _digest = Freeze(() =>
         {
-            var compute = comparable.BeginDigest();
-
-            // Another build may define its digest in another way, and only equal columns are compared.
-            return cancellation => digest = new([new("$", group.Rules.Build, Hash64.Join(0, compute(cancellation)))]);
+            var compute = FreezeForDigest();
+            return cancellation => digest = compute(cancellation);
         });
         group.RunAside(() =>
         {
             var begin = host.Time.GetTimestamp();
             var failure = work.Run();
             Report("compute its digest", failure);
-            digest = failure is null ? digest : new StateDigest([]);
+            var ended = check with { Digest = failure is null ? digest : new([]) };
             group.Trust.DigestTime = host.Time.GetElapsedTime(begin);
             group.Trust.Change(facts => facts with
             {
-                Checks = [.. facts.Checks.Select(one => one.Index == index ? one with { Digest = digest } : one)],
+                Checks = [.. facts.Checks.Select(one => one.Index == check.Index ? ended : one)],
             });
         });
     }
@@ -68,6 +81,46 @@ internal sealed class OpenState(IDurableState state, GuardedGroup group, StateFo
             _isDisposed = true;
             _works.ForEach(work => work.Dispose());
             state.Dispose();
+        }
+    }
+
+    private Func<CancellationToken, StateDigest> FreezeForDigest()
+    {
+        if (state is IColumnDigests columns)
+        {
+            return columns.BeginDigest();
+        }
+
+        // Another build may define its digest in another way, and only equal columns are compared.
+        var compute = ((IComparableState)state).BeginDigest();
+        return cancellation => new([new("$", group.Rules.Build, Hash64.Join(0, compute(cancellation)))]);
+    }
+
+    // The writer explains an empty checkpoint.
+    private void Verify(string path, ulong index)
+    {
+        var hasFiles = folder.Files.DirectoryExists(path) && folder.Files.List(path).Count > 0;
+        if (hasFiles && readIndex(path) is var found && found != index)
+        {
+            throw new InvalidDataException(
+                $"The checkpoint of entry {index} has the records of entry {found}. {state.GetType().Name}"
+                + ".BeginCheckpoint must freeze all committed data with its records before it returns, and Open must "
+                + "read it from the directory of its context.");
+        }
+    }
+
+    private void OnCheckpoint(Exception? failure)
+    {
+        Report("write a checkpoint", failure);
+        if (failure is null)
+        {
+            group.Trust.Change(facts => facts with { IsCheckpointUntried = false, CheckpointFailure = null });
+        }
+        else if (failure is not OperationCanceledException)
+        {
+            var text = "The state has never written a usable checkpoint, so its log is not compacted, and no member "
+                + $"can be added: {failure.Message}";
+            group.Trust.Change(facts => facts.IsCheckpointUntried ? facts with { CheckpointFailure = text } : facts);
         }
     }
 

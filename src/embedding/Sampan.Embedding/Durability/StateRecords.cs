@@ -5,124 +5,158 @@ using Sampan.Sessions;
 namespace Sampan.Durability;
 
 /// <summary>
-/// Converts the position and the sessions of a group to the records that its state stores, and back
+/// Converts the position, the sessions and the IDs of a group to the records that one opened state stores, and back
 /// (docs/internals/durable-states.md). Only the thread that applies commands uses it.
 /// </summary>
-internal sealed class StateRecords(SessionTable sessions, ResultTotals results)
+internal sealed class StateRecords : ISessionStorage
 {
-    private const byte Format = 1;
-    private const long HeadKey = 0;
+    // Format 1 lets the previous release run, so a group keeps it until one of these sizes is reached.
+    private const long ExpandIdBytes = KeptId.BytesMax / 4;
+    private const int ExpandSessionBytes = 512 * 1024;
 
-    // The keys of the records with IDs, by the end of their latest retention.
-    private readonly PriorityQueue<long, long> _byEnd = new();
+    private readonly IDurableState _state;
+    private readonly SessionTable _sessions;
+    private readonly ResultTotals _results;
+    private readonly RecordReader _stored;
+    private readonly StoredIds _ids;
+
+    // The records that the next commit deletes, and the order of the last session that is stored as it is.
+    private readonly List<long> _ended = [];
+    private long _storedOrder;
+    private int _sessionBytes;
     private bool _isProven;
 
-    /// <summary>The last applied index.</summary>
-    public ulong Index { get; set; }
-
-    /// <summary>The time of the entry at <see cref="Index"/>.</summary>
-    public long TimeTicks { get; set; }
-
     /// <summary>Loads the records of a state, or throws an <see cref="InvalidDataException"/>.</summary>
-    public void Load(IDurableState state)
+    public StateRecords(IDurableState state, SessionTable sessions, ResultTotals results)
     {
-        _byEnd.Clear();
-        DecodeHead(ReadHead(state));
-        foreach (var (key, value) in state.ReadRecords().Where(record => record.Key != HeadKey))
+        _state = state;
+        _sessions = sessions;
+        _results = results;
+        _stored = new RecordReader(state);
+        var head = RecordHead.Decode(_stored.Find(RecordHead.Key));
+        Index = head.Index;
+        _ids = new StoredIds(_stored, head.TimeTicks, seed: head.Index);
+        results.Decode(head.Results.Span);
+        sessions.Storage = this;
+        if (head.Sessions is { } encoded)
         {
-            var reader = new ByteReader(value);
-            _byEnd.Enqueue(key, reader.Int64());
-            sessions.Ids?.Read(ref reader, TimeTicks);
-            if (!reader.IsComplete)
-            {
-                throw Damaged(key);
-            }
+            sessions.Decode(encoded);
+            LoadLimitedIds(head.TimeTicks);
+        }
+        else
+        {
+            sessions.Restore(_stored.From(RecordHead.Key + 1).Select(DecodeSession));
+            _storedOrder = sessions.LatestFirst.FirstOrDefault()?.Order ?? 0;
         }
     }
 
-    /// <summary>Commits a state, with the records that have changed since its last commit.</summary>
-    public void Commit(IDurableState state)
+    /// <summary>The index of the last commit.</summary>
+    public ulong Index { get; private set; }
+
+    /// <inheritdoc/>
+    public ICommandIds Ids => _ids;
+
+    /// <inheritdoc cref="RecordReader.CopyBytes"/>
+    public long CopyBytes => _stored.CopyBytes;
+
+    /// <summary>Whether the group has outgrown format 1.</summary>
+    public bool NeedsExpansion =>
+        _ids.Quota is { } quota && (quota.Bytes >= ExpandIdBytes || _sessionBytes >= ExpandSessionBytes);
+
+    private bool IsExpanded => _ids.Quota is null;
+
+    /// <summary>Describes a record that cannot be read.</summary>
+    public static InvalidDataException Damaged(long key) => new($"The record {key} of the state is damaged.");
+
+    /// <inheritdoc/>
+    public void OnEnded(ulong session)
     {
-        var head = EncodeHead();
-        List<(long Key, byte[]? Value)> records = [(HeadKey, head)];
-        while (_byEnd.TryPeek(out var key, out var endTicks) && endTicks < TimeTicks)
+        if (IsExpanded)
         {
-            _byEnd.Dequeue();
-            records.Add((key, null));
+            _ended.Add((long)session);
+        }
+    }
+
+    /// <inheritdoc/>
+    public void Expand() => _ids.Quota = null;
+
+    /// <summary>
+    /// Commits the state, with the records that have changed. After a failure, this object is useless.
+    /// </summary>
+    public void Commit(ulong index, long timeTicks)
+    {
+        var changes = new SortedDictionary<long, byte[]?>();
+        _ended.ForEach(key => changes[key] = null);
+        _ended.Clear();
+        _ids.TakeChanges(changes, timeTicks);
+        var sessions = IsExpanded ? null : _sessions.Encode();
+        _sessionBytes = sessions?.Length ?? 0;
+        if (IsExpanded)
+        {
+            TakeSessions(changes);
         }
 
-        if (sessions.Ids?.TakeAdded() is var (ids, latestTicks))
-        {
-            var writer = new ByteWriter(sizeof(long) + ids.Length);
-            writer.Int64(latestTicks);
-            writer.Raw(ids);
-            records.Add(((long)Index, writer.Finish()));
-            _byEnd.Enqueue((long)Index, latestTicks);
-        }
+        changes[RecordHead.Key] = new RecordHead(index, timeTicks, sessions, _results.Encode()).Encode();
+        (long, byte[]?)[] records = [.. changes.Select(change => (change.Key, change.Value))];
+        _state.Commit(records);
+        _stored.Committed(records);
+        Index = index;
+    }
 
-        state.Commit(records);
-
-        // A state that drops its records would apply all commands again after a restart, and nothing would notice.
-        if (!_isProven && ReadHead(state)?.SequenceEqual(head) != true)
+    /// <summary>
+    /// Throws if the first commit has dropped its records. Such a state would apply all commands again after a restart,
+    /// and nothing would notice.
+    /// </summary>
+    public void RequireStored()
+    {
+        if (!_isProven && RecordHead.Decode(RecordReader.ReadStored(_state, RecordHead.Key)).Index != Index)
         {
             throw new InvalidOperationException(
-                $"{state.GetType().Name}.ReadRecords does not return the records that Commit has just stored.");
+                $"{_state.GetType().Name}.ReadRecords does not return the records that Commit has just stored.");
         }
 
         _isProven = true;
     }
 
-    private static byte[]? ReadHead(IDurableState state) =>
-        state.ReadRecords().Where(record => record.Key == HeadKey).Select(record => record.Value).FirstOrDefault();
-
-    private static InvalidDataException Damaged(long key) => new($"The record {key} of the state is damaged.");
-
-    private byte[] EncodeHead()
+    private static Session DecodeSession((long Key, byte[] Value) record)
     {
-        var writer = new ByteWriter();
-        writer.Byte(Format);
-        writer.UInt64(Index);
-        writer.Int64(TimeTicks);
-        writer.Flag(sessions.Ids is not null);
-        writer.Bytes(sessions.EncodeWithoutIds());
-        writer.Bytes(results.Encode());
-        writer.UInt32(Crc32C.Of(writer.Written));
-        return writer.Finish();
+        var reader = new ByteReader(record.Value);
+        var order = reader.Int64();
+        var session = Session.Read(ref reader);
+        session.Order = order;
+        return reader.IsComplete && session.Id == (ulong)record.Key ? session : throw Damaged(record.Key);
     }
 
-    private void DecodeHead(byte[]? head)
+    private void TakeSessions(SortedDictionary<long, byte[]?> changes)
     {
-        if (head is null)
+        foreach (var session in _sessions.LatestFirst.TakeWhile(session => session.Order > _storedOrder))
         {
-            Index = 0;
-            TimeTicks = 0;
-            sessions.Decode(new SessionTable().Encode());
-            results.Decode([]);
-            return;
+            var writer = new ByteWriter();
+            writer.Int64(session.Order);
+            session.Write(writer);
+            changes[(long)session.Id] = writer.Finish();
         }
 
-        var reader = new ByteReader(head);
-        if (reader.Byte() is not Format and var format)
+        _storedOrder = _sessions.LatestFirst.FirstOrDefault()?.Order ?? _storedOrder;
+    }
+
+    // Release 0.4 has stored the IDs of each commit together, under a positive key. The next commit moves them.
+    private void LoadLimitedIds(long timeTicks)
+    {
+        var quota = new IdQuota();
+        var moved = new List<KeptId>();
+        foreach (var (key, value) in _stored.From(long.MinValue).Where(record => record.Key != RecordHead.Key))
         {
-            throw new InvalidDataException(
-                $"The records of the state have format {format}; this version of Sampan reads format {Format}.");
+            var ids = StoredIds.Decode(key, value).FindAll(kept => kept.EndTicks >= timeTicks);
+            ids.ForEach(quota.Add);
+            if (key > RecordHead.Key)
+            {
+                moved.AddRange(ids);
+                _ended.Add(key);
+            }
         }
 
-        Index = reader.UInt64();
-        TimeTicks = reader.Int64();
-        var hasIds = reader.Flag();
-        var encodedSessions = reader.Bytes();
-        var encodedResults = reader.Bytes();
-        if (Crc32C.Of(head.AsSpan(0, head.Length - reader.Left)) != reader.UInt32() || !reader.IsComplete)
-        {
-            throw Damaged(HeadKey);
-        }
-
-        sessions.Decode(encodedSessions.Span);
-        results.Decode(encodedResults.Span);
-        if (hasIds)
-        {
-            sessions.EnsureIds();
-        }
+        moved.ForEach(_ids.Add);
+        _ids.Quota = quota;
     }
 }

@@ -33,6 +33,12 @@ internal readonly record struct AppliedRecord(uint Build, bool IsOutvoted, ulong
     /// <summary>The bytes of a <see cref="Json.StateDigest"/>.</summary>
     public ReadOnlyMemory<byte> State { get; init; }
 
+    /// <summary>Whether the replicas differed, and no state had a majority.</summary>
+    public bool IsDisputed { get; init; }
+
+    /// <inheritdoc cref="ReplicaFacts.IsCheckpointUntried"/>
+    public bool IsCheckpointUntried { get; init; }
+
     /// <summary>Decodes a record; null if its head is damaged, or has another format.</summary>
     public static AppliedRecord? TryDecode(ReadOnlyMemory<byte> bytes)
     {
@@ -56,7 +62,13 @@ internal readonly record struct AppliedRecord(uint Build, bool IsOutvoted, ulong
             StateIndex = reader.UInt64(),
             State = reader.Bytes(),
         };
-        return IsIntact(ref reader, bytes.Span) ? whole : head;
+        if (!IsIntact(ref reader, bytes.Span))
+        {
+            return head;
+        }
+
+        var flagged = whole with { IsDisputed = reader.Flag(), IsCheckpointUntried = reader.Flag() };
+        return IsIntact(ref reader, bytes.Span) ? flagged : whole;
     }
 
     /// <summary>Encodes the record.</summary>
@@ -75,6 +87,9 @@ internal readonly record struct AppliedRecord(uint Build, bool IsOutvoted, ulong
         writer.Bytes(Results.Span);
         writer.UInt64(StateIndex);
         writer.Bytes(State.Span);
+        writer.UInt32(Crc32C.Of(writer.Written));
+        writer.Flag(IsDisputed);
+        writer.Flag(IsCheckpointUntried);
         writer.UInt32(Crc32C.Of(writer.Written));
     }
 

@@ -2,7 +2,8 @@ namespace Sampan.Guarding;
 
 /// <summary>
 /// Decides when the replicas of a group check their states. A check pauses the group for a time that grows with the
-/// state, so the distance between checks grows too. Only the job that compares the states uses it.
+/// state, so the distance between checks grows too. Only one job uses it: the one that compares the states, or during
+/// a dispute the one that verifies the state.
 /// </summary>
 internal sealed class CheckSchedule(TimeProvider time)
 {
@@ -18,6 +19,7 @@ internal sealed class CheckSchedule(TimeProvider time)
 
     // Other replicas reach a check a little later. A member that is down is not awaited for ever.
     private const int ComparisonsMax = 30;
+    private const int PatientComparisons = 5;
 
     private readonly long _start = time.GetTimestamp();
     private TimeSpan _nextDue;
@@ -25,6 +27,9 @@ internal sealed class CheckSchedule(TimeProvider time)
     private ulong _checkedIndex;
     private ulong _checkedLast;
     private int _comparisonsLeft;
+
+    /// <summary>Whether a difference can still wait for the votes of the other members.</summary>
+    public bool MayWait => _comparisonsLeft > ComparisonsMax - PatientComparisons;
 
     /// <summary>Begins a round. Returns whether a leader should propose a check, and the check to compare.</summary>
     public (bool IsDue, StateCheck? Uncompared) BeginRound(ReplicaTrust trust)

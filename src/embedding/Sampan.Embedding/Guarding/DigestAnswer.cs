@@ -15,6 +15,9 @@ internal readonly record struct DigestAnswer(
     /// <summary>Whether other replicas can rely on this one.</summary>
     public bool Serves => Trust.Serves && !IsPending;
 
+    /// <summary>Whether its digest counts in a <see cref="Ballot"/>.</summary>
+    public bool Votes => (Trust.Serves || Trust.IsDisputed) && !IsPending;
+
     /// <summary>Describes a replica that has applied the entries up to an index.</summary>
     public static DigestAnswer Of(GuardedGroup group, ulong appliedIndex, ulong checkIndex)
     {

@@ -17,6 +17,7 @@ internal enum Doubts
     Failed = 512,
     Differs = 1024,
     Outvoted = 2048,
+    Disputed = 4096,
 
     /// <summary>A new build has applied commands from before its start.</summary>
     OfNewBuild = OtherBuild | Crashed | LostRecord | EqualResults,

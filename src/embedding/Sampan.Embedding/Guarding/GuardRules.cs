@@ -26,6 +26,9 @@ internal sealed record GuardRules
     /// <summary>Whether the replica existed before the store started.</summary>
     public bool IsRecovered { get; init; }
 
+    /// <summary>Whether the state is an <see cref="IDurableState"/>.</summary>
+    public bool IsDurable { get; init; }
+
     /// <summary>Whether the operator accepts what this build changes in the stored state.</summary>
     public bool AcceptsChanges { get; init; }
 
@@ -43,6 +46,9 @@ internal sealed record GuardRules
         null => IsRecovered ? Doubts.OtherBuild : Doubts.Missed,
         { } record when record.Build == Build => Doubts.Missed,
         { IsClosed: true } => Doubts.OtherBuild,
+
+        // Release 0.4 has not recorded how a state on disk has stopped.
+        { BootTicks: 0, Last.Index: > 0 } when IsDurable => Doubts.OtherBuild,
         { } record when Math.Abs(record.BootTicks - BootTicks) < BootToleranceTicks => Doubts.Crashed,
         _ => Doubts.LostRecord,
     };

@@ -27,7 +27,7 @@ internal sealed class GuardedGroup(GroupId id, GuardRules rules, RecordFile file
     public GuardRules Rules => rules;
 
     /// <summary>Whether its state is an <see cref="IDurableState"/>.</summary>
-    public bool IsDurable { get; init; }
+    public bool IsDurable => rules.IsDurable;
 
     /// <summary>The record of what the replica has applied.</summary>
     public RecordFile File => file;
@@ -56,10 +56,11 @@ internal sealed class GuardedGroup(GroupId id, GuardRules rules, RecordFile file
     {
         get
         {
-            var (facts, refusal, repair) = (Trust.Facts, Trust.Now.Refusal, RecentRepair);
+            var (facts, refusal, repair) = (Trust.Facts, Trust.Refusal, RecentRepair);
             lock (_gate)
             {
-                return (refusal?.Reason ?? _difference?.Text ?? facts.Loss ?? facts.Mismatch ?? repair) is { } text
+                var finding = facts.Loss ?? facts.CheckpointFailure ?? facts.Mismatch;
+                return (refusal?.Reason ?? _difference?.Text ?? finding ?? repair) is { } text
                     ? ($"group {id}: {text}", refusal is not null || _difference?.IsOutvoted == true)
                     : null;
             }
@@ -154,7 +155,7 @@ internal sealed class GuardedGroup(GroupId id, GuardRules rules, RecordFile file
             Report(refusal.Reason);
         }
 
-        if (actions.HasFlag(TrustActions.SaveState))
+        if (actions.HasFlag(TrustActions.SaveState) && !IsDurable)
         {
             host.Jobs.Begin("save a state", id.Value, stopping =>
                 Running?.TakeSnapshotAsync(stopping).AsTask() ?? Task.CompletedTask);
@@ -206,7 +207,7 @@ internal sealed class GuardedGroup(GroupId id, GuardRules rules, RecordFile file
     private void OnRepaired(TrustStatus wrong)
     {
         var text = $"The store has replaced its state with that of the leader, and serves again. {wrong.Cause}";
-        var wasOutvoted = wrong.Trust.Has(Doubts.Outvoted);
+        var wasOutvoted = wrong.Trust.Has(Doubts.Outvoted) && !wrong.Trust.Has(Doubts.Disputed);
         var isRepeated = wasOutvoted && WasRepaired;
         lock (_gate)
         {

@@ -13,8 +13,7 @@ namespace Sampan.Guarding;
 /// <remarks>
 /// The record changes only while the state is trusted. So the previous version finds it as it was, and can start again.
 /// </remarks>
-internal sealed class ReplayCheck<TState>
-    where TState : class, new()
+internal sealed class ReplayCheck
 {
     private readonly GuardRules _rules;
     private readonly ReplicaTrust _trust;
@@ -36,10 +35,20 @@ internal sealed class ReplayCheck<TState>
         IsNewBuild = found is not null && kept.Build != rules.Build;
         IsPending = kept.Last.Index > 0;
         _ofEarlierCommands = rules.DoubtAboutEarlierCommands(found);
-        trust.Change(_ => new() { AgreedIndex = kept.AgreedIndex, CopiedIndex = kept.CopiedIndex });
+        trust.Change(_ => new()
+        {
+            HasInitialValues = !rules.IsDurable,
+            AgreedIndex = kept.AgreedIndex,
+            CopiedIndex = kept.CopiedIndex,
+            IsCheckpointUntried = kept.IsCheckpointUntried,
+        });
         if (kept.IsOutvoted && !rules.AcceptsChanges)
         {
             trust.Raise(TrustEvent.Found, Doubts.Outvoted);
+        }
+        else if (kept.IsDisputed)
+        {
+            trust.Raise(TrustEvent.Found, Doubts.Disputed);
         }
     }
 
@@ -52,7 +61,7 @@ internal sealed class ReplayCheck<TState>
     /// <summary>The last command of the record.</summary>
     public LogId Recorded => _record.Last;
 
-    /// <summary>The last command that has run, or the installed snapshot.</summary>
+    /// <summary>The last command that has run, or the position of the loaded state.</summary>
     public LogId Last { get; private set; }
 
     /// <summary>Whether the replay has not reached the record yet.</summary>
@@ -68,14 +77,12 @@ internal sealed class ReplayCheck<TState>
     public bool IsEarlier(in Command entry) =>
         IsPending || (entry.TimeTicks < _rules.StartTicks && _trust.Now.Trust.State != TrustState.Confirmed);
 
-    /// <summary>Starts the check after a snapshot. A snapshot from another store is already verified.</summary>
-    public void Installed(LogId last, SnapshotNotes notes)
+    /// <summary>Starts the check behind a stored state. A copy from another store is already verified.</summary>
+    public void Loaded(LogId last, bool isCopy)
     {
-        var isCopy = notes.Author != _rules.Store && last.Index > _record.Last.Index;
         Last = last;
         Latest = default;
         IsPending &= last.Index < _record.Last.Index;
-        Results.Decode(notes.Results.Span);
         if (isCopy)
         {
             _trust.Change(facts =>
@@ -85,7 +92,7 @@ internal sealed class ReplayCheck<TState>
     }
 
     /// <summary>Compares a command that has just run with the record.</summary>
-    public void Ran(in Command entry, StateKeeper<TState> state)
+    public void Ran(in Command entry, IStateStorage state)
     {
         Invariant.Holds(entry.Position.Index > Last.Index, entry.Position.Index, Last.Index);
         Last = entry.Position;
@@ -105,6 +112,19 @@ internal sealed class ReplayCheck<TState>
         }
     }
 
+    /// <summary>Compares the results with the record, after a state on disk has run its last commands again.</summary>
+    public void CompareRerun()
+    {
+        if (!IsPending && Last == _record.Last && Results.FindDifference(_record.Results.Span) is { } command)
+        {
+            _trust.Raise(
+                TrustEvent.Found,
+                Doubts.OtherResults,
+                $"The commands up to entry {Last.Index} give other results of \"{command}\" than before the storage "
+                + "failed.");
+        }
+    }
+
     /// <summary>Ends a pending replay, because a recovery has removed the recorded command from the log.</summary>
     public void GiveUp()
     {
@@ -121,6 +141,8 @@ internal sealed class ReplayCheck<TState>
         var next = _record with
         {
             IsOutvoted = trust.Has(Doubts.Outvoted),
+            IsDisputed = trust.Has(Doubts.Disputed),
+            IsCheckpointUntried = facts.IsCheckpointUntried,
             AgreedIndex = facts.AgreedIndex,
             CopiedIndex = facts.CopiedIndex,
         };
@@ -145,10 +167,13 @@ internal sealed class ReplayCheck<TState>
     }
 
     // What a loss of power must not take back.
-    private static (uint Build, bool IsClosed, bool IsOutvoted) EssenceOf(AppliedRecord record) =>
-        record.Last.Index > 0 ? (record.Build, record.IsClosed, record.IsOutvoted) : (0, false, record.IsOutvoted);
+    private static AppliedRecord EssenceOf(AppliedRecord record)
+    {
+        var flags = default(AppliedRecord) with { IsOutvoted = record.IsOutvoted, IsDisputed = record.IsDisputed };
+        return record.Last.Index > 0 ? flags with { Build = record.Build, IsClosed = record.IsClosed } : flags;
+    }
 
-    private void Compare(StateKeeper<TState> state)
+    private void Compare(IStateStorage state)
     {
         if (IsNewBuild && _trust.Now.Trust.Serves)
         {

@@ -20,6 +20,12 @@ internal sealed record ReplicaFacts
     /// <summary>The index of the last snapshot that came from another store. It is stored.</summary>
     public ulong CopiedIndex { get; init; }
 
+    /// <summary>Whether a state on disk has never had a checkpoint that could be opened. It is stored.</summary>
+    public bool IsCheckpointUntried { get; init; }
+
+    /// <summary>Why a state on disk has no usable checkpoint; null if none has failed.</summary>
+    public string? CheckpointFailure { get; init; }
+
     /// <summary>The latest checks, the newest last.</summary>
     public IReadOnlyList<StateCheck> Checks { get; init; } = [];
 

@@ -9,9 +9,20 @@ internal sealed class ReplicaTrust(GuardRules rules, IGuardHost host)
     private readonly Lock _gate = new();
     private volatile TrustStatus _now = new(default, Detail: null, Refusal: null);
     private volatile ReplicaFacts _facts = new();
+    private volatile StateRefusal? _pause;
 
     /// <summary>The current trust. Each change and each copy makes it another object.</summary>
     public TrustStatus Now => _now;
+
+    /// <summary>Why a state on disk waits for its storage; null if it does not. Only its storage sets it.</summary>
+    public StateRefusal? Pause
+    {
+        get => _pause;
+        set => _pause = value;
+    }
+
+    /// <summary>What callers are told; null if they are served.</summary>
+    public StateRefusal? Refusal => _now.Refusal ?? _pause;
 
     /// <summary>The other facts.</summary>
     public ReplicaFacts Facts => _facts;
@@ -51,7 +62,7 @@ internal sealed class ReplicaTrust(GuardRules rules, IGuardHost host)
 
             if (next != before.Trust || happened == TrustEvent.CopyInstalled)
             {
-                _now = after = StatusOf(next, before.Detail ?? detail);
+                _now = after = StatusOf(next, before.Trust.IsWrong ? before.Detail ?? detail : detail ?? before.Detail);
             }
 
             if (actions.HasFlag(TrustActions.AskForCopy))

@@ -94,12 +94,17 @@ internal sealed class StateGuards : IDisposable
             StartTicks = _host.Time.GetUtcNow().UtcTicks,
             Proposer = _host.NextRandom() | 1,
             IsRecovered = !_host.IsOpen,
+            IsDurable = CommandSet<TState>.IsDurable,
             AcceptsChanges = BuildId.IsAccepted(Build, _options),
             FreeBytes = () => _environment.Heap.Read() is var (limit, used) ? limit - used : 0,
         };
-        var isDurable = CommandSet<TState>.IsDurable;
-        var group = new GuardedGroup(id, rules, FileOf(id), this, _host) { IsDurable = isDurable };
-        var machine = isDurable ? OnDisk.Create(group, commands, declared) : CreateInMemory(group, commands);
+        var group = new GuardedGroup(id, rules, FileOf(id), this, _host);
+        var record = rules.IsRecovered ? group.File.Read() : null;
+        var parts = new GuardedParts<TState>(commands, rules, group.Trust, group, record);
+        var machine = rules.IsDurable
+            ? OnDisk.Create(group, parts, declared)
+            : new GuardedMachine<TState>(parts, new MemoryStorage<TState>(parts));
+        _opened += rules.IsRecovered ? machine.Open : null;
         _groups[id] = group;
         Due.Add(group);
         return machine;
@@ -127,7 +132,7 @@ internal sealed class StateGuards : IDisposable
     /// <summary>Returns why a request must not reach a group now; null if it may.</summary>
     public RaftException? ObjectionTo(GroupId id, bool isCommand) => Find(id)?.Trust switch
     {
-        { Now.Refusal: { } refusal } => new(refusal.Code, RequestOutcome.NotApplied, refusal.Reason),
+        { Refusal: { } refusal } => new(refusal.Code, RequestOutcome.NotApplied, refusal.Reason),
         _ when !isCommand => null,
         { Facts.IsClosing: true } => new(RaftErrorCode.Stopped, RequestOutcome.NotApplied, "The store stops."),
         _ => Memory.Refusal is { } reason ? new(RaftErrorCode.NoSpace, RequestOutcome.NotApplied, reason) : null,
@@ -163,7 +168,8 @@ internal sealed class StateGuards : IDisposable
             await Task.Delay(_drainDelay, _host.Time).ConfigureAwait(false);
         }
 
-        foreach (var some in groups.Where(group => group.Trust.Now.Trust.Serves).Chunk(ParallelGroups))
+        var saved = groups.Where(group => group.Trust.Now.Trust.Serves || group.IsDurable);
+        foreach (var some in saved.Chunk(ParallelGroups))
         {
             await Task.WhenAll(some.Select(SaveAsync)).ConfigureAwait(false);
         }
@@ -171,21 +177,12 @@ internal sealed class StateGuards : IDisposable
         await SyncAllAsync(CancellationToken.None).ConfigureAwait(false);
 
         static bool IsBehind(GuardedGroup group) =>
-            group is { Trust.Now.Trust.Serves: true, Running.Status: var status }
+            group is { Trust.Refusal: null, Running.Status: var status }
             && status.AppliedIndex < (status.Leader == ReplicaId.None ? status.CommitIndex : status.LastIndex);
     }
 
     /// <summary>Closes the files, after the store has stopped.</summary>
     public void Dispose() => All.ToList().ForEach(group => group.File.Dispose());
-
-    private GuardedMachine<TState> CreateInMemory<TState>(GuardedGroup group, CommandSet<TState> commands)
-        where TState : class, new()
-    {
-        var record = group.Rules.IsRecovered ? group.File.Read() : null;
-        var machine = new GuardedMachine<TState>(commands, group.Rules, group.Trust, group, record);
-        _opened += group.Rules.IsRecovered ? machine.Open : null;
-        return machine;
-    }
 
     private static async Task SaveAsync(GuardedGroup group)
     {
@@ -253,7 +250,7 @@ internal sealed class StateGuards : IDisposable
         Array.ForEach(Due.List(), Due.MaybeRetire);
         var due = Due.List().Select(group => (Group: group, Round: group.Schedule.BeginRound(group.Trust)))
             .Where(one => one.Round != default
-                && one.Group.Trust is { Now.Trust.Serves: true, Facts.IsClosing: false });
+                && one.Group.Trust is { Refusal: null, Facts.IsClosing: false });
         foreach (var some in due.ToArray().Chunk(ParallelGroups))
         {
             // A group without a majority must not delay the other groups. A later round tries again.

@@ -25,9 +25,13 @@ internal sealed class StateVerification(GuardedGroup group, StoreHost host, Time
             using var limit = new CancellationTokenSource(electionTimeout, host.Time);
             using var either = CancellationTokenSource.CreateLinkedTokenSource(limit.Token, stopping);
             _hadLeader |= LeaderOf(raft.Status) > 0;
-            await (group.Trust.Now is { Trust.IsWrong: true } wrong
-                ? RepairAsync(raft, wrong, either.Token, stopping)
-                : CompareAsync(raft, either.Token, stopping)).ConfigureAwait(false);
+            var round = group.Trust.Now switch
+            {
+                { Trust.IsWrong: true } wrong => RepairAsync(raft, wrong, either.Token, stopping),
+                { Trust.IsDisputed: true } => VoteAgainAsync(raft, either.Token, stopping),
+                _ => CompareAsync(raft, either.Token, stopping),
+            };
+            await round.ConfigureAwait(false);
             await group.WakeAsync(either.Token).ConfigureAwait(false);
 
             // The longer the doubt lasts, the rarer the questions.
@@ -41,6 +45,22 @@ internal sealed class StateVerification(GuardedGroup group, StoreHost host, Time
         status.Configuration.TryGetMember(status.Leader, out var leader) ? leader.Store.Value : 0;
 
     private double TimeoutsSince(long timestamp) => host.Time.GetElapsedTime(timestamp) / electionTimeout;
+
+    // A member that returns can give one state a majority. It may need a new check for that.
+    private async Task VoteAgainAsync(IRaftGroup raft, CancellationToken limit, CancellationToken stopping)
+    {
+        _needsCheck = true;
+        var check = group.Trust.Facts.Checks is [.., var latest] ? latest : null;
+        var lacksDigest = check is null
+            || (check.Digest is not null
+                && await ReplicaComparison.CompareAsync(group, raft, check, stopping).ConfigureAwait(false));
+        if (lacksDigest && group.Trust.Now.Trust.IsDisputed && (_proposedAt == 0 || TimeoutsSince(_proposedAt) > 5))
+        {
+            _proposedAt = host.Time.GetTimestamp();
+            await GuardedGroup.TryProposeAsync(raft, RequestFormat.EncodeCheck(proposer: 0), limit)
+                .ConfigureAwait(false);
+        }
+    }
 
     private async Task CompareAsync(IRaftGroup raft, CancellationToken limit, CancellationToken stopping)
     {
@@ -77,8 +97,7 @@ internal sealed class StateVerification(GuardedGroup group, StoreHost host, Time
         var serving = all.Values.Where(answer => answer.Serves).ToArray();
         var paths = serving.Where(answer => !answer.Digest.IsEmpty).Select(PathOf).ToArray();
         var findings = new PeerFindings(
-            Agrees: paths.Contains(null, StringComparer.Ordinal)
-                || (serving.Length > 0 && group.Trust.Facts.Loss is not null),
+            Agrees: paths.Contains(null, StringComparer.Ordinal) || CannotCompare(),
             Differs: paths.Length > 0,
             Serves: serving.Length > 0,
             isComplete,
@@ -93,14 +112,21 @@ internal sealed class StateVerification(GuardedGroup group, StoreHost host, Time
         else if (findings.AfterComparison is { } happened)
         {
             var doubts = all.Values.Where(answer => answer.Build == group.Rules.Build)
-                .Aggregate(Doubts.None, (sum, answer) => sum | answer.Trust.Causes);
-            group.Trust.Raise(happened, doubts, seen: seen);
+                .Aggregate(Doubts.None, (sum, answer) => sum | (answer.Trust.Causes & ~Doubts.Disputed));
+            var isDisputed = all.Values.Any(answer => answer.Trust.IsDisputed);
+            group.Trust.Raise(happened, isDisputed ? doubts | Doubts.Disputed : doubts, seen: seen);
         }
 
         // The serving replicas have skipped the entry, or forgotten it.
         _needsCheck |= findings is { Serves: true, Differs: false, IsPending: false } && TimeoutsSince(_proposedAt) > 1;
 
         string? PathOf(DigestAnswer answer) => check.Digest?.FindDifference(answer.Digest.Span);
+
+        // A large state on disk has no digest for this check, so the next regular one compares it.
+        bool CannotCompare() => group.IsDurable
+            ? paths.Length == 0 && all.Values.Any(answer => answer.Serves
+                || (answer.Trust.Serves && check.Digest?.Bytes.IsEmpty == true))
+            : serving.Length > 0 && group.Trust.Facts.Loss is not null;
 
         // A replica that has kept its build decides first. Among equals, the leader does.
         bool Precedes(KeyValuePair<ulong, DigestAnswer> peer) =>

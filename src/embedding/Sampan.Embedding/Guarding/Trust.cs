@@ -21,8 +21,12 @@ internal readonly record struct Trust(TrustState State, Doubts Causes = Doubts.N
     /// <summary>Whether the replica waits for an operator, so that requests fail at once.</summary>
     public bool IsRefused => State is TrustState.Unverifiable or TrustState.Unrepairable;
 
+    /// <summary>Whether the replica waits for a majority or an operator to choose among different states.</summary>
+    public bool IsDisputed => Has(Doubts.Disputed) && !IsWrong;
+
     /// <summary>Whether the state and the causes fit together.</summary>
     public bool IsValid => IsWrong == Has(Doubts.Wrong)
+        && (!IsDisputed || State == TrustState.Unverifiable)
         && (State == TrustState.Replaying || Serves == (Causes == Doubts.None));
 
     /// <summary>Whether the replica has any of these causes.</summary>
@@ -43,6 +47,8 @@ internal readonly record struct Trust(TrustState State, Doubts Causes = Doubts.N
             TrustEvent.ReplayEnded when State == TrustState.Replaying => EndReplay(),
             TrustEvent.Found => Find(doubts),
             TrustEvent.CopyInstalled => To(TrustState.Serving, Doubts.None),
+            TrustEvent.Settled when IsDisputed => Settle(),
+            _ when IsDisputed => To(State, Causes),
             TrustEvent.PeerAgrees when Compares && Has(Doubts.ReadInPart) => Find(Doubts.Differs),
             TrustEvent.PeerAgrees when Compares => Confirm(TrustActions.None),
             TrustEvent.PeerServes when IsWrong => To(TrustState.AwaitingCopy, Causes),
@@ -58,7 +64,7 @@ internal readonly record struct Trust(TrustState State, Doubts Causes = Doubts.N
             _ => To(State, Causes),
         };
         Invariant.Holds(step.Next.IsValid);
-        Invariant.Holds(step.Next.Serves || step.Next.Causes.HasFlag(Causes));
+        Invariant.Holds(step.Next.Serves || happened == TrustEvent.Settled || step.Next.Causes.HasFlag(Causes));
         Invariant.Holds(!IsWrong || step.Next.IsWrong || happened == TrustEvent.CopyInstalled);
         return step;
     }
@@ -77,9 +83,19 @@ internal readonly record struct Trust(TrustState State, Doubts Causes = Doubts.N
             return To(TrustState.AwaitingCopy, Causes | found, TrustActions.Report);
         }
 
+        if (found.HasFlag(Doubts.Disputed) && !Has(Doubts.Disputed | Doubts.Wrong))
+        {
+            return To(TrustState.Unverifiable, Causes | found, TrustActions.Report);
+        }
+
         var added = State == TrustState.Confirmed ? found & ~Doubts.Unrecorded : found;
         return To(Serves && added != Doubts.None ? TrustState.Comparing : State, Causes | added);
     }
+
+    // A comparison cannot see what a replica has not read, so that cause remains.
+    private Step Settle() => Has(Doubts.ReadInPart)
+        ? To(TrustState.Comparing, Causes & ~Doubts.Disputed)
+        : Confirm(TrustActions.None);
 
     private Step Confirm(TrustActions actions) =>
         To(TrustState.Confirmed, Doubts.None, Has(Doubts.OfNewBuild) ? actions | TrustActions.SaveState : actions);
@@ -90,6 +106,11 @@ internal readonly record struct Trust(TrustState State, Doubts Causes = Doubts.N
     // A peer that runs the same build has applied the same commands, so what it has found holds here too.
     private Step DecideAlone(Doubts ofPeers, Doubts unverifiable, bool isAccepted)
     {
+        if (ofPeers.HasFlag(Doubts.Disputed))
+        {
+            return Find(Doubts.Disputed);
+        }
+
         var obstacles = ofPeers & (Doubts.OtherResults | Doubts.Differs);
         if (Has(Doubts.Unrecorded))
         {

@@ -34,4 +34,7 @@ internal enum TrustEvent
 
     /// <summary>The replica has had no leader since it began to doubt.</summary>
     NoLeader,
+
+    /// <summary>A majority has the state of this replica, or an operator has chosen it.</summary>
+    Settled,
 }

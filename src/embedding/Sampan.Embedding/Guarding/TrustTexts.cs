@@ -8,6 +8,7 @@ internal static class TrustTexts
     {
         _ when detail is not null => detail,
         _ when trust.Has(Doubts.Outvoted) => "Before this start, the state differed from that of the majority.",
+        _ when trust.Has(Doubts.Disputed) => "The stores have different states.",
         _ when trust.Has(Doubts.ReadInPart) => "A command has data that this version of the application cannot read.",
         _ when trust.Has(Doubts.LostRecord) =>
             "After a loss of power, a new version of the application has applied commands again.",
@@ -23,6 +24,9 @@ internal static class TrustTexts
     /// <summary>Returns what ends the doubt.</summary>
     public static string RemedyOf(Trust trust, GuardRules rules) => trust.State switch
     {
+        _ when trust.IsDisputed =>
+            "No state has a majority, so this store refuses the group. Start any missing stores. If that does not "
+            + "help, correct the application, and choose a state with `sampan group GROUP keep-state STORE`.",
         TrustState.AwaitingCopy => "This store does not serve the group until it has the state of another store.",
         TrustState.Unrepairable when trust.Has(Doubts.Failed) => "No other running store serves the group.",
         TrustState.Unrepairable or TrustState.Unverifiable =>

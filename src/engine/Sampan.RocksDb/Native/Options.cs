@@ -27,6 +27,9 @@ internal static partial class Options
     [LibraryImport(Database.Library, EntryPoint = "rocksdb_writeoptions_disable_WAL")]
     public static partial void DisableLog(NativeObject options, int isDisabled);
 
+    [LibraryImport(Database.Library, EntryPoint = "rocksdb_writeoptions_set_sync")]
+    public static partial void SyncLog(NativeObject options, byte isSynced);
+
     [LibraryImport(Database.Library, EntryPoint = "rocksdb_flushoptions_create")]
     public static partial nint CreateForFlushes();
 

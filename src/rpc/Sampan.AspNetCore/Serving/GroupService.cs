@@ -15,6 +15,7 @@ internal sealed class GroupService(SampanStore store) : Groups.GroupsBase
         store.Find,
         group => store.Find(group)?.ChannelTo(group, store.Host) ?? new LocalChannel(group, store.Host))
     {
+        KeepStateAsync = store.KeepStateAsync,
         ReadmitAsync = store.ReadmitAsync,
     };
 

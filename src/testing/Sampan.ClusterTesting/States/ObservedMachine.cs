@@ -12,18 +12,23 @@ internal sealed class ObservedMachine<TState> : IStateMachine
 {
     private readonly CommandStateMachine<TState> _machine;
     private readonly StateRun<TState> _run;
+    private readonly StoreId _store;
     private readonly GroupId _group;
     private readonly ApplyContext _context = new();
     private readonly ReadContext _read = new();
     private string _replica;
+    private ulong _lastIndex;
 
     /// <summary>The machine of a replica, which messages call by this name.</summary>
-    public ObservedMachine(CommandSet<TState> commands, StateRun<TState> run, GroupId group, string replica)
+    public ObservedMachine(
+        CommandSet<TState> commands, StateRun<TState> run, StoreId store, GroupId group, string replica)
     {
         _machine = new CommandStateMachine<TState>(commands);
         _run = run;
         _group = group;
+        _store = store;
         _replica = replica;
+        _machine.State = run.Disk?.Open(store, group, index: 0) ?? _machine.State;
     }
 
     /// <inheritdoc/>
@@ -35,6 +40,7 @@ internal sealed class ObservedMachine<TState> : IStateMachine
         for (var i = 0; i < commands.Length; i++)
         {
             var command = commands[i];
+            _lastIndex = command.Position.Index;
             _context.Begin(command.Position.Index, command.TimeTicks);
             _context.Add(isResultWanted: true);
             try
@@ -69,6 +75,16 @@ internal sealed class ObservedMachine<TState> : IStateMachine
     /// <inheritdoc/>
     public ISnapshotWriter BeginSnapshot()
     {
+        if (_run.Disk is { } disk)
+        {
+            // The simulation compares the snapshots of the replicas.
+            disk.Save(_machine.State, _group, _lastIndex);
+            var digest = Encoding.UTF8.GetBytes(_run.JsonOf(_machine.State));
+            byte[] name = [.. BitConverter.GetBytes(_lastIndex), .. digest];
+            return new FrozenFiles(
+                (SnapshotFiles.State, new(name)), (SnapshotFiles.Sessions, new(_machine.Sessions.Encode())));
+        }
+
         using var frozen = (FrozenFiles)_machine.BeginSnapshot();
         var (state, sessions) = (frozen.Files[0], frozen.Files[1]);
         var arranged = _run.Json.Arrange(state.Bytes.ToArray(), typeof(TState)).ToJsonString();
@@ -78,7 +94,17 @@ internal sealed class ObservedMachine<TState> : IStateMachine
     /// <inheritdoc/>
     public void Install(ISnapshotSource snapshot)
     {
-        _machine.Install(snapshot);
+        if (_run.Disk is { } disk)
+        {
+            _lastIndex = BitConverter.ToUInt64(SnapshotFiles.Read(snapshot, SnapshotFiles.State));
+            _machine.State = disk.Open(_store, _group, _lastIndex);
+            _machine.Sessions.Decode(SnapshotFiles.Read(snapshot, SnapshotFiles.Sessions));
+        }
+        else
+        {
+            _machine.Install(snapshot);
+        }
+
         _replica = _replica.EndsWith("snapshot", StringComparison.Ordinal) ? _replica : $"{_replica} from a snapshot";
     }
 
@@ -87,7 +113,7 @@ internal sealed class ObservedMachine<TState> : IStateMachine
     {
         // In production only some replicas answer a query, so a change by it would make them differ.
         var isChecked = _run.ComparesStates || position.Index % 16 == 0;
-        var before = isChecked ? _run.Json.Write(_machine.State).ToJsonString() : string.Empty;
+        var before = isChecked ? _run.JsonOf(_machine.State) : string.Empty;
         _read.Begin(position);
         string answer;
         try
@@ -102,8 +128,7 @@ internal sealed class ObservedMachine<TState> : IStateMachine
         }
 
         _run.Answered(_group, position.Index, _replica, query, answer);
-        if (isChecked
-            && !string.Equals(before, _run.Json.Write(_machine.State).ToJsonString(), StringComparison.Ordinal))
+        if (isChecked && !string.Equals(before, _run.JsonOf(_machine.State), StringComparison.Ordinal))
         {
             _run.Fail($"The query {StateRun<TState>.Describe(query)} changes the state. Only commands may do that.");
         }

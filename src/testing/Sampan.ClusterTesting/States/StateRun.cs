@@ -13,7 +13,7 @@ namespace Sampan.States;
 /// One simulation of a user's state. It compares what the replicas of each group return, and describes the first
 /// difference. One thread.
 /// </summary>
-internal sealed class StateRun<TState>
+internal sealed class StateRun<TState> : IDisposable
     where TState : class, new()
 {
     private const int TextMax = 200;
@@ -43,6 +43,7 @@ internal sealed class StateRun<TState>
         _query = query;
         ComparesStates = comparesStates;
         Json = new StateJson(commands.Json);
+        Disk = CommandSet<TState>.IsDurable ? new() : null;
     }
 
     /// <summary>Whether it compares the whole state after each command, which takes longer.</summary>
@@ -50,6 +51,9 @@ internal sealed class StateRun<TState>
 
     /// <summary>The JSON of the states.</summary>
     public StateJson Json { get; }
+
+    /// <summary>The files of the states; null if they are in memory.</summary>
+    public DiskStates<TState>? Disk { get; }
 
     /// <summary>The first difference; null if there is none.</summary>
     public string? Finding { get; private set; }
@@ -62,11 +66,18 @@ internal sealed class StateRun<TState>
         {
             var starts = _starts[(store, group)] = _starts.GetValueOrDefault((store, group)) + 1;
             var replica = starts == 1 ? $"store {store}" : $"store {store} after restart {starts - 1}";
-            return new ObservedMachine<TState>(_commands, this, group, replica);
+            return new ObservedMachine<TState>(_commands, this, store, group, replica);
         },
         NextCommand = prng => _commands.Encode(_draw(prng)),
         HasSessions = true,
     };
+
+    /// <summary>Returns JSON that is equal for equal states.</summary>
+    public string JsonOf(TState state) =>
+        Disk is null ? Json.Write(state).ToJsonString() : DiskStates<TState>.Describe(state);
+
+    /// <inheritdoc/>
+    public void Dispose() => Disk?.Dispose();
 
     /// <summary>The query that all replicas answer after the command at an index; null for none.</summary>
     public byte[]? QueryAt(ulong index) => _query is null ? null : _commands.Encode(_query(new Prng(index)));
@@ -97,7 +108,7 @@ internal sealed class StateRun<TState>
     public void Changed(GroupId group, ulong index, string replica, ReadOnlyMemory<byte> command, TState state)
     {
         var key = (group, index, "state");
-        var text = Json.Write(state).ToJsonString();
+        var text = JsonOf(state);
         if (!_seen.TryAdd(key, (replica, text)))
         {
             var (other, first) = _seen[key];

@@ -150,6 +150,27 @@ public sealed class DurableStateTests : IDisposable
     }
 
     [Fact]
+    public async Task A_checkpoint_without_the_last_commit_is_no_backup_and_no_snapshot()
+    {
+        await using var store = await StartAsync(Declare);
+        var stock = store.Group<Stock>();
+        await stock.ProposeAsync(new Stock.Add("a", 1));
+        _faults.KeptCheckpoint = Path.Combine(_folder, "kept");
+        await stock.SaveAsync(Path.Combine(_folder, "first"));
+        await stock.ProposeAsync(new Stock.Add("a", 1));
+        Func<Task>[] users =
+        [
+            () => stock.SaveAsync(Path.Combine(_folder, "second")),
+            () => stock.Raft.TakeSnapshotAsync(default).AsTask(),
+        ];
+        foreach (var use in users)
+        {
+            var failure = await Assert.ThrowsAsync<RaftException>(use);
+            Assert.Contains("Stock.BeginCheckpoint must freeze all committed data", failure.Message);
+        }
+    }
+
+    [Fact]
     public async Task A_replica_that_differs_gets_the_state_of_the_majority()
     {
         await using var cluster = await StartClusterAsync(3);
@@ -167,9 +188,8 @@ public sealed class DurableStateTests : IDisposable
         await stock.ReadAsync(state => state["a"]);
         _faults.BeforeCommand = _ => _faults.BeforeCommit = _ => throw new IOException("the disk is full");
         Assert.Equal(5, await stock.ProposeAsync(new Stock.Add("a", 5)));
-        var stopped = await stock.WatchAsync().FirstAsync(status => status.Failure is not null);
-        Assert.Contains("the disk is full", stopped.Failure, StringComparison.Ordinal);
-        Assert.Equal(HealthStatus.Unhealthy, (await new StoreHealth(cluster.Store(1)).CheckHealthAsync(new())).Status);
+        await _log.WhenAsync("the disk is full");
+        Assert.NotEqual(HealthStatus.Healthy, (await new StoreHealth(cluster.Store(1)).CheckHealthAsync(new())).Status);
         await cluster.StopAsync(1);
 
         _faults.BeforeCommit = _ => { };

@@ -60,7 +60,16 @@ internal sealed class Stock : IComparableState
     public Action<CancellationToken> BeginCheckpoint(string directory)
     {
         using var checkpoint = Db.Checkpoint();
-        checkpoint.Save(directory);
+        if (!System.IO.Directory.Exists(Faults.KeptCheckpoint))
+        {
+            checkpoint.Save(Faults.KeptCheckpoint ?? directory);
+        }
+
+        foreach (var file in Faults.KeptCheckpoint is { } kept ? new DirectoryInfo(kept).GetFiles() : [])
+        {
+            file.CopyTo(Path.Combine(System.IO.Directory.CreateDirectory(directory).FullName, file.Name));
+        }
+
         return Faults.DuringCheckpoint;
     }
 

@@ -14,6 +14,9 @@ internal sealed class StockFaults : IServiceProvider
 
     public Action<CancellationToken> DuringCheckpoint { get; set; } = _ => { };
 
+    /// <summary>If it is set, the first checkpoint is saved there, and all checkpoints are copies of it.</summary>
+    public string? KeptCheckpoint { get; set; }
+
     public bool DropsRecords { get; set; }
 
     public object? GetService(Type serviceType) => serviceType == typeof(StockFaults) ? this : null;

@@ -1,0 +1,193 @@
+using System.Runtime.ExceptionServices;
+using Microsoft.Data.Sqlite;
+using SQLitePCL;
+
+namespace Sampan.Databases;
+
+/// <summary>
+/// The connection of a <see cref="SqliteState"/>. A transaction is always open, and each command is a savepoint in it.
+/// One thread at a time.
+/// </summary>
+internal sealed class OpenDatabase(string path) : IDisposable
+{
+    private const int StatementsMax = 256;
+    private const int DeferredViolations = 10; // SQLITE_DBSTATUS_DEFERRED_FKS
+
+    // A statement is not in the dictionary while it runs, so a row's conversion can run the same SQL.
+    private readonly Dictionary<string, UserStatement> _statements = new(StringComparer.Ordinal);
+    private (OwnStatement Begin, OwnStatement Keep, OwnStatement Undo, RecordTable Records)? _own;
+    private bool _mayWrite;
+    private bool _isUserCode;
+
+    // After this error, SQLite may have undone the whole transaction. The application cannot catch it for good.
+    private ExceptionDispatchInfo? _failure;
+
+    /// <summary>The file.</summary>
+    public string Path => path;
+
+    /// <summary>The connection.</summary>
+    public SqliteConnection Connection { get; } = Connections.Open(path);
+
+    /// <summary>The records of Sampan.</summary>
+    public RecordTable Records => Own.Records;
+
+    private (OwnStatement Begin, OwnStatement Keep, OwnStatement Undo, RecordTable Records) Own
+    {
+        get
+        {
+            _failure?.Throw();
+            return _own ?? throw new InvalidOperationException("The tables have not been created.");
+        }
+    }
+
+    /// <summary>Creates the tables, and opens the first transaction.</summary>
+    public void Prepare(Action createTables)
+    {
+        Connections.Execute(Connection, $"""
+            PRAGMA journal_mode = WAL; PRAGMA synchronous = FULL;
+            PRAGMA journal_size_limit = 33554432; PRAGMA cache_size = -16384;
+            BEGIN; {RecordTable.Schema}
+            """);
+        raw.sqlite3_set_authorizer(Connection.Handle, Authorize, user_data: null);
+        _mayWrite = true;
+        createTables();
+        _mayWrite = false;
+        _failure?.Throw();
+        Connections.Execute(Connection, "COMMIT; BEGIN");
+        _own = (
+            new(Connection, "SAVEPOINT sampan_command"),
+            new(Connection, "RELEASE sampan_command"),
+            new(Connection, "ROLLBACK TO sampan_command"),
+            new(Connection));
+    }
+
+    /// <summary>Runs SQL of the application; see <see cref="UserStatement.Run"/>.</summary>
+    public TResult Run<TArgument, TResult>(
+        string sql, ReadOnlySpan<object?> values, TArgument argument, Func<SqliteDataReader, TArgument, TResult> read)
+    {
+        _failure?.Throw();
+        var statement = _statements.Remove(sql, out var known) ? known : new UserStatement(Connection, sql);
+        var wasUserCode = _isUserCode;
+        _isUserCode = true;
+        try
+        {
+            return _mayWrite || statement.IsReadOnly
+                ? statement.Run(values, argument, read)
+                : throw new InvalidOperationException($"Only a command can change the state, but a read runs: {sql}");
+        }
+        catch (SqliteException error)
+        {
+            if (Explain(error, sql) is { } explained)
+            {
+                throw explained;
+            }
+
+            throw;
+        }
+        finally
+        {
+            _isUserCode = wasUserCode;
+            Keep(sql, statement);
+        }
+    }
+
+    /// <inheritdoc cref="IAtomicState.BeginCommand"/>
+    public void BeginCommand()
+    {
+        Own.Begin.Step();
+        _mayWrite = true;
+    }
+
+    /// <inheritdoc cref="IAtomicState.KeepCommand"/>
+    public void KeepCommand()
+    {
+        var keep = Own.Keep;
+        raw.sqlite3_db_status(Connection.Handle, DeferredViolations, out var violations, out _, resetFlg: 0);
+        if (violations != 0)
+        {
+            throw new CommandException("FOREIGN KEY constraint failed");
+        }
+
+        keep.Step();
+        _mayWrite = false;
+    }
+
+    /// <inheritdoc cref="IAtomicState.UndoCommand"/>
+    public void UndoCommand()
+    {
+        Own.Undo.Step();
+        Own.Keep.Step();
+        _mayWrite = false;
+    }
+
+    /// <inheritdoc cref="IDurableState.Commit"/>
+    public void Commit(IReadOnlyList<(long Key, byte[]? Value)> records)
+    {
+        var table = Records;
+        foreach (var (key, value) in records)
+        {
+            table.Write(key, value);
+        }
+
+        Connections.Execute(Connection, "COMMIT; BEGIN");
+    }
+
+    /// <summary>Closes the database, which discards the open transaction.</summary>
+    public void Dispose()
+    {
+        Forget();
+        _own?.Begin.Dispose();
+        _own?.Keep.Dispose();
+        _own?.Undo.Dispose();
+        _own?.Records.Dispose();
+        Connection.Dispose();
+    }
+
+    private int Authorize(object? data, int action, utf8z first, utf8z second, utf8z database, utf8z trigger) =>
+        _isUserCode && (action is raw.SQLITE_TRANSACTION or raw.SQLITE_ATTACH) ? raw.SQLITE_DENY : raw.SQLITE_OK;
+
+    // Returns the exception for the application; null if that is the error itself.
+    private Exception? Explain(SqliteException error, string sql)
+    {
+        var kind = ErrorKinds.Of(error);
+        var isUndone = raw.sqlite3_get_autocommit(Connection.Handle) != 0;
+        if (isUndone || (kind == ErrorKind.Storage && _mayWrite))
+        {
+            _failure = ExceptionDispatchInfo.Capture(error);
+            return null;
+        }
+
+        if (kind == ErrorKind.Refusal)
+        {
+            return new CommandException(ErrorKinds.TextOf(error), error);
+        }
+
+        return error.SqliteErrorCode == raw.SQLITE_AUTH
+            ? new InvalidOperationException(
+                $"Sampan owns the transaction and the file, so SQL cannot BEGIN, COMMIT, ROLLBACK or ATTACH: {sql}")
+            : null;
+    }
+
+    private void Keep(string sql, UserStatement statement)
+    {
+        if (_statements.Count == StatementsMax)
+        {
+            Forget();
+        }
+
+        if (!_statements.TryAdd(sql, statement))
+        {
+            statement.Dispose();
+        }
+    }
+
+    private void Forget()
+    {
+        foreach (var statement in _statements.Values)
+        {
+            statement.Dispose();
+        }
+
+        _statements.Clear();
+    }
+}
