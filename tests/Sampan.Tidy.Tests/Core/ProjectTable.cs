@@ -67,7 +67,8 @@ internal static class ProjectTable
             ProjectKind.Worker,
             ["Base", "Model", "Io", "Raft", "MultiRaft.Abstractions", "MultiRaft", "Storage"],
             FirstEventId: 7000),
-        new("Commands", ProjectKind.Async, ["Base", "Model", "MultiRaft.Abstractions"])
+        new("Analyzers", ProjectKind.Async, []) { Packages = ["Microsoft.CodeAnalysis.CSharp"] },
+        new("Commands", ProjectKind.Async, ["Analyzers", "Base", "Model", "MultiRaft.Abstractions"])
         {
             Namespace = Embedded,
             MayLock = true,

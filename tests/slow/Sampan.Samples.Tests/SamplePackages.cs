@@ -78,7 +78,7 @@ public sealed class SamplePackages : IAsyncLifetime
         var projects = _samples.Select(sample => $"<Project Path=\"{sample}/{Path.GetFileName(sample)}.csproj\" />");
         await File.WriteAllTextAsync(
             Path.Combine(_folder, "samples.slnx"), $"<Solution>{string.Concat(projects)}</Solution>");
-        await BuildAsync(_folder, "build", "samples.slnx", "-c", "Release", "-m:1", "-p:RunAnalyzers=false");
+        await BuildAsync(_folder, "build", "samples.slnx", "-c", "Release", "-m:1");
     }
 
     /// <summary>Installs the .NET tool in a folder. Returns its command.</summary>

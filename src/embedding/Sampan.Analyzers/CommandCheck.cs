@@ -1,0 +1,36 @@
+using Microsoft.CodeAnalysis.Diagnostics;
+using Sampan.Analyzers.Code;
+using Sampan.Analyzers.Flow;
+
+namespace Sampan.Analyzers;
+
+/// <summary>Checks the <c>Apply</c> methods of a type.</summary>
+internal static class CommandCheck
+{
+    public static void Run(SourceCode code, SymbolAnalysisContext context)
+    {
+        var type = (INamedTypeSymbol)context.Symbol;
+        foreach (var (apply, state) in code.ImplementationsOf(type, "ICommand", "Apply"))
+        {
+            var findings = new Findings($"The command {type.Name}", type, context.ReportDiagnostic);
+            var command = new Value { Type = type };
+
+            // This analysis ignores the state and the conditions, so it is fast, and most commands need no other.
+            var first = new Analysis(code, Purpose.Determinism, findings, context.CancellationToken);
+            var canRefuse = first.Run(apply, command, Value.Unknown).Refusals.Count > 0;
+            if (!canRefuse || code.IsDurable(state))
+            {
+                continue;
+            }
+
+            var second = new Analysis(code, Purpose.Refusals, findings, context.CancellationToken);
+            foreach (var refusal in second.Run(apply, command, code.Members.ValueOf(state)).Refusals)
+            {
+                if (refusal.State is { Change: { } change, IsInDoubt: false })
+                {
+                    findings.Add(Rules.LateRefusal, refusal.Site, refusal.Throw, Findings.LineOf(change));
+                }
+            }
+        }
+    }
+}
