@@ -27,6 +27,7 @@ internal sealed class Analysis(SourceCode code, Purpose purpose, Findings findin
     /// <summary>Runs a function whose first parameter is the state.</summary>
     public CallResult Run(Function function, Value self, Value state)
     {
+        state = state.From(Conditions.State);
         var variables = Slots.Empty.With(Slot.This, self);
         foreach (var parameter in function.Parameters)
         {

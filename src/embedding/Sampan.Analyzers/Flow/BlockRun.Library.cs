@@ -29,7 +29,14 @@ internal sealed partial class BlockRun
 
         var types = TypeArguments.Of(_members, method, receiver, arguments);
         var sources = receiver.Sources | SourcesOf(arguments);
+        var wasChanged = _state.IsChanged;
         sources |= RunDelegates(operation, method, arguments, types, sources);
+        if (_state.IsChanged != wasChanged)
+        {
+            // The result can say whether a delegate has changed the state, as that of Count(names.Remove) does.
+            sources |= _conditions.Doubt;
+        }
+
         if (!method.IsOfDotNet())
         {
             // Such a method can read any member, and can return a copy or an object of the state.
@@ -43,6 +50,12 @@ internal sealed partial class BlockRun
 
         var hasChanged = ApplyEffect(operation, method, receiver, arguments, instance);
         AssignOutputs(operation, method, types, sources);
+        if (Containers.TestsKey(method))
+        {
+            var key = receiver.Sources | SourcesOf(arguments.Take(method.IsStatic ? 2 : 1));
+            return new Value { Sources = key | _conditions.Presence, Constant = Constant.Of(hasChanged) };
+        }
+
         var result = types.ResultOf(method, method.IsStatic ? arguments.FirstOrDefault() : receiver);
         return result.From(sources) with { Constant = Constant.Of(hasChanged) };
     }
@@ -87,6 +100,12 @@ internal sealed partial class BlockRun
             if (_state.IsChanged && method.ContainingType.Name is "Enumerable" or "List" or "Array")
             {
                 RunIteration(operation, target, inputs, loop);
+            }
+
+            // The elements that a filter returns have passed its condition.
+            if (!_state.IsChanged && actual.ReturnType.SpecialType == SpecialType.System_Boolean)
+            {
+                _state = _conditions.Tested(_state, result.Sources);
             }
 
             types.Receive(declared.ReturnType, actual.ReturnType, result);

@@ -206,14 +206,12 @@ internal sealed partial class BlockRun(
             return result with { Sources = left.Sources | right.Sources, Constant = default };
         }
 
-        return result with
+        return binary.OperatorKind switch
         {
-            Constant = binary.OperatorKind switch
-            {
-                BinaryOperatorKind.Equals => result.Constant,
-                BinaryOperatorKind.NotEquals => Constant.Of(Not(result.Constant.IsTrue)),
-                _ => default,
-            },
+            BinaryOperatorKind.Equals => result,
+            BinaryOperatorKind.NotEquals => result with { Constant = Constant.Of(Not(result.Constant.IsTrue)) },
+            BinaryOperatorKind.And or BinaryOperatorKind.Or => Value.Unknown.From(result.Sources),
+            _ => Value.Unknown.From(result.Sources | _conditions.Order),
         };
     }
 

@@ -15,7 +15,9 @@ internal sealed class Conditions(bool isEnabled)
     private readonly List<Check> _checks = [];
     private readonly Dictionary<Check, BigInteger> _bits = [];
     private readonly Dictionary<BigInteger, BigInteger> _checksOfLoops = [];
-    private BigInteger _loops;
+
+    // These bits tell how a value was computed, and not from what. They do not count when sources are compared.
+    private BigInteger _markers = 0b1110;
 
     private enum Kind
     {
@@ -32,12 +34,21 @@ internal sealed class Conditions(bool isEnabled)
     /// <summary>The source of a value that the analysis cannot follow. Each condition about it is doubtful.</summary>
     public BigInteger Doubt => isEnabled ? BigInteger.One : BigInteger.Zero;
 
+    /// <summary>Marks a value that was computed from the state.</summary>
+    public BigInteger State => Doubt << 1;
+
+    /// <summary>Marks the result of a test whether a key exists.</summary>
+    public BigInteger Presence => Doubt << 2;
+
+    /// <summary>Marks the result of a comparison such as <c>&lt;</c>.</summary>
+    public BigInteger Order => Doubt << 3;
+
     /// <summary>Returns the bit of a source.</summary>
     public BigInteger SourceOf(Slot slot)
     {
         if (!_sources.TryGetValue(slot, out var source) && isEnabled)
         {
-            source = BigInteger.One << (_sources.Count + 1);
+            source = BigInteger.One << (_sources.Count + 4);
             _sources.Add(slot, source);
         }
 
@@ -48,7 +59,7 @@ internal sealed class Conditions(bool isEnabled)
     public BigInteger LoopOf(Slot slot)
     {
         var loop = SourceOf(slot);
-        _loops |= loop;
+        _markers |= loop;
         return loop;
     }
 
@@ -60,14 +71,17 @@ internal sealed class Conditions(bool isEnabled)
 
     public bool IsDoubtful(PathState state, BigInteger sources)
     {
-        var members = sources & ~_loops;
+        var members = sources & ~_markers;
         if (members.IsZero || !(members & Doubt).IsZero)
         {
             return true;
         }
 
+        // That a key exists says nothing about the size of its value.
+        var comparesSize = !(sources & Order).IsZero;
         return IndexesOf(state.Checks).Select(index => _checks[index])
-            .Any(check => Decides(check.Kind, check.Sources & ~_loops, members));
+            .Where(check => !comparesSize || (check.Sources & (Presence | Order)) != Presence)
+            .Any(check => Decides(check.Kind, check.Sources & ~_markers, members));
     }
 
     /// <summary>Starts a loop. The checks of its previous run were made for all elements, so they stay.</summary>
@@ -101,7 +115,7 @@ internal sealed class Conditions(bool isEnabled)
     private PathState Add(PathState state, Check check)
     {
         check = check with { Sources = check.Sources & ~Doubt };
-        if ((check.Sources & ~_loops).IsZero)
+        if ((check.Sources & ~_markers).IsZero)
         {
             return state;
         }
@@ -110,7 +124,7 @@ internal sealed class Conditions(bool isEnabled)
         {
             _bits.Add(check, bit = BigInteger.One << _checks.Count);
             _checks.Add(check);
-            foreach (var loop in IndexesOf(check.Sources & _loops).Select(index => BigInteger.One << index))
+            foreach (var loop in IndexesOf(check.Sources & _markers).Select(index => BigInteger.One << index))
             {
                 _checksOfLoops[loop] = ChecksIn(loop) | bit;
             }

@@ -170,8 +170,14 @@ internal sealed class FunctionRun(Analysis analysis, Function function, SyntaxNo
         var jumpsIfTrue = block.ConditionKind == ControlFlowConditionKind.WhenTrue;
         if (condition.Constant.IsTrue != false)
         {
-            var next = end with { State = conditions.BeginIteration(state, loop) };
-            Follow(jumpsIfTrue ? block.ConditionalSuccessor : block.FallThroughSuccessor, next);
+            var next = conditions.BeginIteration(state, loop);
+            if (!loop.IsZero && !(condition.Sources & conditions.State).IsZero)
+            {
+                // An element that the state has supplied, such as one of its keys, passes a test of the same members.
+                next = conditions.Tested(next, condition.Sources);
+            }
+
+            Follow(jumpsIfTrue ? block.ConditionalSuccessor : block.FallThroughSuccessor, end with { State = next });
         }
 
         if (condition.Constant.IsTrue != true)

@@ -26,7 +26,7 @@ internal static class Insertions
 
         // Any member of a new element can be its key.
         return arguments.SelectMany(element => element.Parts.Values.Append(element))
-            .Select(part => part.Sources & ~conditions.Doubt)
+            .Select(part => part.Sources & ~(conditions.Doubt | conditions.State))
             .Where(sources => !sources.IsZero)
             .Aggregate(state, (next, sources) => conditions.Assigned(next, collection.Sources | sources));
     }

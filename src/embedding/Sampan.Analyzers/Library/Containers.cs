@@ -49,6 +49,10 @@ internal static class Containers
         or "TryAdd" or "GetOrAdd" or "AddOrUpdate" or "Insert" or "InsertRange" or "Enqueue" or "Push" or "UnionWith"
         or "set_Item" or "SetResult" or "TrySetResult" or "TryWrite" or "WriteAsync";
 
+    /// <summary>Whether a method returns whether its collection had the key that is its first argument.</summary>
+    public static bool TestsKey(IMethodSymbol method) =>
+        method is { Name: "ContainsKey" or "TryGetValue" or "TryAdd", ReturnsVoid: false } && method.IsOfDotNet();
+
     /// <summary>Whether a method returns a view, which reads its collection each time that it is enumerated.</summary>
     public static bool ReturnsView(IMethodSymbol method)
     {
