@@ -1,11 +1,14 @@
 using System.Data.Common;
 using System.Text.Json;
 using Microsoft.Data.Sqlite;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 using Sampan.Messages.Tests.Fixture;
 using Sampan.Messaging;
 using Sampan.Outbox;
 using Sampan.Testing;
+using Sampan.TestSupport;
 
 namespace Sampan.Messages.Tests;
 
@@ -66,6 +69,30 @@ public sealed class OutboxRelayTests : IOutboxSource, IDisposable
         Assert.Equal(Stored, JsonSerializer.Serialize(sent, JsonSerializerOptions.Web));
         await _time.AdvanceUntilAsync(relay.StopAsync(default), TimeSpan.FromSeconds(5));
         Assert.Null(await table.ReadBoundsAsync());
+    }
+
+    [Theory]
+    [InlineData(Stored, "the package Sampan.Messages")]
+    [InlineData("""{"format":2,"topic":"sagas/pay","id":"17","headers":{},"saga":{}}""", "that saga")]
+    public async Task A_row_of_another_service_causes_no_warning_until_it_stalls(string row, string missing)
+    {
+        _databases = 1;
+        await _database.OpenAsync();
+        var table = new OutboxTable(_database, transaction: null, default);
+        await table.Sql.ExecuteAsync(table.Dialect.CreateOutboxSql);
+        await table.Sql.ExecuteAsync($"insert into sampan_outbox (topic, message) values ('orders', '{row}')");
+        using var log = new LogLines();
+        await using var services = new ServiceCollection().AddSingleton<TimeProvider>(_time)
+            .AddLogging(logging => logging.AddProvider(log))
+            .AddOutboxSource(typeof(DbConnection), _ => this).BuildServiceProvider();
+        var relay = services.GetRequiredService<OutboxRelay>();
+        await relay.StartAsync(default);
+
+        await UntilAsync(() => services.GetRequiredService<Stalls>().FindLasting().TryGetValue("outbox", out var report)
+            && report.EndsWith($"does not have {missing}", StringComparison.Ordinal));
+
+        await _time.AdvanceUntilAsync(relay.StopAsync(default), TimeSpan.FromSeconds(5));
+        Assert.DoesNotContain(log.All, line => line.Contains("does not have", StringComparison.Ordinal));
     }
 
     public void Dispose() => _database.Dispose();

@@ -65,8 +65,8 @@ internal sealed class SagaOutbox(IServiceProvider services) : IOutboxTarget
     private async Task ExecuteAsync(OutboxEntry entry, CancellationToken stop)
     {
         var order = OrderOf(entry) ?? throw new InvalidOperationException("it has no saga");
-        var saga = services.GetKeyedService<SagaOrderRunner>(order.Name) ?? throw new InvalidOperationException(
-            $"this application does not have the saga {PlainText.Name(order.Name)}");
+        var saga = services.GetKeyedService<SagaOrderRunner>(order.Name)
+            ?? throw new ForeignRowException($"the saga {PlainText.Name(order.Name)}");
         await saga.ExecuteAsync(order, stop).ConfigureAwait(false);
     }
 

@@ -25,7 +25,7 @@ internal sealed class Backlog(
 
     private readonly Dictionary<long, KnownRow> _known = [];
     private readonly Dictionary<ChainKey, (Task<Outcome> Task, int Characters)> _sending = [];
-    private readonly Dictionary<ChainKey, (long Row, long At, string Reason)> _failed = [];
+    private readonly Dictionary<ChainKey, (RowFailure Cause, long At)> _failed = [];
 
     /// <summary>The root of the environment whose rows it sends. Any environment sends a row without one.</summary>
     public string Root { get; init; } = Base.NameScope.DefaultRoot;
@@ -34,7 +34,10 @@ internal sealed class Backlog(
     public bool IsSending => _sending.Count > 0;
 
     /// <summary>Why the oldest failed row remains; null if no row has failed.</summary>
-    public string? Failure => _failed.Count == 0 ? null : _failed.Values.MinBy(one => one.Row).Reason;
+    public string? Failure => FindReason(isForeign: false);
+
+    /// <summary>Why the oldest row that needs another service remains; null if there is none.</summary>
+    public string? ForeignWait => FindReason(isForeign: true);
 
     /// <summary>Returns the root of a row that is known to belong to another environment; otherwise null.</summary>
     public string? OtherRootOf(long row) =>
@@ -51,7 +54,7 @@ internal sealed class Backlog(
         // Another instance can send a row, and an operator can delete it.
         _known.Keys.Except(ids).ToList().ForEach(id => _known.Remove(id));
         await ForgetReusedAsync(table).ConfigureAwait(false);
-        _failed.Where(one => !_known.ContainsKey(one.Value.Row)).ToList().ForEach(one => _failed.Remove(one.Key));
+        _failed.Where(one => !_known.ContainsKey(one.Value.Cause.Row)).ToList().ForEach(one => _failed.Remove(one.Key));
         var rows = await table.ReadAsync([.. ids.Where(id => !_known.ContainsKey(id)).Take(OutboxTable.RowsMax)])
             .ConfigureAwait(false);
         foreach (var row in rows)
@@ -86,9 +89,9 @@ internal sealed class Backlog(
             sent.AddRange(outcome.Sent);
             _sending.Remove(chain);
             _failed.Remove(chain);
-            if (outcome.Failure is var (row, reason))
+            if (outcome.Failure is { } cause)
             {
-                _failed[chain] = (row, time.GetTimestamp(), reason);
+                _failed[chain] = (cause, time.GetTimestamp());
             }
         }
 
@@ -100,6 +103,9 @@ internal sealed class Backlog(
         row.Characters,
         row.Message?.Id,
         row.Message?.Root);
+
+    private string? FindReason(bool isForeign) => _failed.Values.Select(one => one.Cause)
+        .Where(cause => cause.IsForeign == isForeign).MinBy(cause => cause.Row)?.Reason;
 
     // After a restore or a failover, the database assigns its last IDs again. So if any known ID belongs to another
     // message now, the highest one does.
@@ -149,7 +155,7 @@ internal sealed class Backlog(
         {
             if (sent == entries.Length)
             {
-                return new(rows[..sent], (rows[sent].Id, $"this version cannot read {NameOf(rows[sent])}"));
+                return new(rows[..sent], new(rows[sent].Id, $"this version cannot read {NameOf(rows[sent])}"));
             }
 
             var rest = new ArraySegment<OutboxEntry>(entries, sent, entries.Length - sent);
@@ -158,7 +164,8 @@ internal sealed class Backlog(
             if (outcome.Failure is { } failure)
             {
                 var row = rows[sent];
-                return new(rows[..sent], (row.Id, $"{NameOf(row)} was not sent to {row.Topic}: {failure.Message}"));
+                var reason = $"{NameOf(row)} was not sent to {row.Topic}: {failure.Message}";
+                return new(rows[..sent], new(row.Id, reason, IsForeign: failure is ForeignRowException));
             }
         }
 
@@ -169,5 +176,7 @@ internal sealed class Backlog(
 
     private readonly record struct KnownRow(ChainKey Chain, int Characters, string? Id, string? Root);
 
-    private sealed record Outcome(List<OutboxRow> Sent, (long Row, string Reason)? Failure);
+    private sealed record Outcome(List<OutboxRow> Sent, RowFailure? Failure);
+
+    private sealed record RowFailure(long Row, string Reason, bool IsForeign = false);
 }

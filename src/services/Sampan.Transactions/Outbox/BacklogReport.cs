@@ -19,7 +19,9 @@ internal sealed class BacklogReport(Stalls stalls, ILogger logger, string subjec
     /// <param name="rows">The lowest and the highest ID; null if there are no rows, or if they are unknown.</param>
     /// <param name="failure">Why the database could not be used, or why a row was not sent.</param>
     /// <param name="otherRoot">The root of the first row, if that row belongs to another environment.</param>
-    public void Update((long First, long Last)? rows, string? failure, string? otherRoot = null)
+    /// <param name="foreignWait">Why a row needs another service. That is normal, so only the alarm says it.</param>
+    public void Update(
+        (long First, long Last)? rows, string? failure, string? otherRoot = null, string? foreignWait = null)
     {
         if (rows is null ? failure is null : rows.Value.First > _awaitedId)
         {
@@ -30,8 +32,9 @@ internal sealed class BacklogReport(Stalls stalls, ILogger logger, string subjec
         if (rows is not null || failure is not null)
         {
             _awaitedId ??= rows?.Last;
-            var reason = failure ?? $"the row {rows?.First} of sampan_outbox has waited for more than a minute";
-            if (failure is null && otherRoot is not null)
+            var cause = failure ?? foreignWait;
+            var reason = cause ?? $"the row {rows?.First} of sampan_outbox has waited for more than a minute";
+            if (cause is null && otherRoot is not null)
             {
                 reason += $" for an instance with the Root {PlainText.Name(otherRoot)}";
             }

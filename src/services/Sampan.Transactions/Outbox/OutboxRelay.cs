@@ -176,7 +176,8 @@ internal sealed class OutboxRelay(
 
             var (pass, failure) = await PassAsync(source, name, backlog, stop).ConfigureAwait(false);
             var otherRoot = pass.Rows is { } rows ? backlog.OtherRootOf(rows.First) : null;
-            report.Update(pass.Rows, failure ?? (pass.Rows is null ? null : backlog.Failure), otherRoot);
+            var rowFailure = pass.Rows is null ? null : backlog.Failure;
+            report.Update(pass.Rows, failure ?? rowFailure, otherRoot, backlog.ForeignWait);
             if (failure is not null)
             {
                 await Task.Delay(TimeSpan.FromSeconds(1), Time, stop).ConfigureAwait(false);

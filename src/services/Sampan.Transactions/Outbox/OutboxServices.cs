@@ -92,8 +92,7 @@ internal static class OutboxServices
         }
 
         var missing = format == OutboxEntry.MessageFormat ? "the package Sampan.Messages" : "that saga";
-        return Task.FromResult(
-            SendOutcome.OfFirst(new InvalidOperationException($"this application does not have {missing}")));
+        return Task.FromResult(SendOutcome.OfFirst(new ForeignRowException(missing)));
     }
 
     // A health check cannot be added twice.
