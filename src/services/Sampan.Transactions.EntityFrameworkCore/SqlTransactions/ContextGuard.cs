@@ -1,6 +1,7 @@
 using System.Data.Common;
 using System.Runtime.ExceptionServices;
 using Microsoft.EntityFrameworkCore;
+using Microsoft.EntityFrameworkCore.Diagnostics;
 using Sampan.Ambient;
 using Sampan.Outbox;
 using static Sampan.SqlTransactions.ContextRules;
@@ -16,12 +17,20 @@ internal readonly struct ContextGuard(RunningTransaction transaction, DbContext 
             ? attempt
             : null;
 
+    /// <summary>Returns whether a command can change data.</summary>
+    public static bool CanChange(CommandEndEventData command) => command.CommandSource switch
+    {
+        CommandSource.LinqQuery => false,
+        CommandSource.FromSqlQuery => RawQueries.CanChange(command.Command.CommandText),
+        _ => true,
+    };
+
     /// <summary>Throws if the context must not run a command.</summary>
-    public void OnCommand(bool isChange)
+    public void OnCommand(CommandEndEventData command)
     {
         if (Own is not { Session: ContextSession session } attempt)
         {
-            Require(isChange);
+            Require(CanChange(command));
             return;
         }
 
@@ -55,6 +64,22 @@ internal readonly struct ContextGuard(RunningTransaction transaction, DbContext 
                 running.AddCheck(() => RequireSaved(watched, lease));
             }
         });
+    }
+
+    /// <summary>Fails the attempt if a context on its connection is disposed with unsaved changes.</summary>
+    public void OnDisposing()
+    {
+        // A context that has tracked nothing may not even be configured.
+        var running = transaction;
+        var lease = context.ContextId;
+        var isWatched = false;
+        running.TryJoin(() => isWatched = running.StateOf<HashSet<DbContextId>>(typeof(ContextGuard)).Contains(lease));
+        if (isWatched && FindRelation() == Relation.SameConnection && context.ChangeTracker.HasChanges())
+        {
+            // An exception here would replace one that the code is throwing.
+            var refusal = RefuseUnsaved(context);
+            running.AddCheck(() => throw refusal);
+        }
     }
 
     /// <summary>Refuses a commit of the running transaction by its code.</summary>
@@ -94,10 +119,12 @@ internal readonly struct ContextGuard(RunningTransaction transaction, DbContext 
             return;
         }
 
-        throw CurrentTransaction.Refuse(
-            $"The code has changed a {context.GetType().Name} that its transaction does not save. If that context "
-            + "uses the connection of the transaction, call its SaveChangesAsync.");
+        throw RefuseUnsaved(context);
     }
+
+    private static InvalidOperationException RefuseUnsaved(DbContext context) => CurrentTransaction.Refuse(
+        $"The code has changed a {context.GetType().Name} that its transaction does not save. If that context uses "
+        + "the connection of the transaction, call its SaveChangesAsync.");
 
     private void Require(bool isChange)
     {

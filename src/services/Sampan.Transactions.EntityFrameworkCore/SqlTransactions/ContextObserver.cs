@@ -31,6 +31,11 @@ internal sealed class ContextObserver : IObserver<DiagnosticListener>, IObserver
     /// <inheritdoc/>
     public void OnNext(KeyValuePair<string, object?> value)
     {
+        if (CurrentTransaction.Value is { IsOpen: false } && IsChange(value))
+        {
+            WaitForCommit();
+        }
+
         if (FindOpen() is not { } transaction)
         {
             return;
@@ -40,7 +45,7 @@ internal sealed class ContextObserver : IObserver<DiagnosticListener>, IObserver
         switch (value.Value)
         {
             case CommandEndEventData command when Is(value.Key, RelationalEventId.CommandInitialized):
-                GuardOf(command.Context)?.OnCommand(CanChange(command.CommandSource));
+                GuardOf(command.Context)?.OnCommand(command);
                 break;
             case StateChangedEventData change:
                 GuardOf(change.EntityEntry.Context)?.OnTracked(IsChange(change.NewState));
@@ -57,6 +62,9 @@ internal sealed class ContextObserver : IObserver<DiagnosticListener>, IObserver
             case DbContextErrorEventData error when Is(value.Key, CoreEventId.SaveChangesFailed):
                 GuardOf(error.Context)?.OnFailure(error.Exception);
                 break;
+            case DbContextEventData disposed when Is(value.Key, CoreEventId.ContextDisposed):
+                GuardOf(disposed.Context)?.OnDisposing();
+                break;
         }
 
         ContextGuard? GuardOf(DbContext? context) => context is null ? null : new ContextGuard(transaction, context);
@@ -72,17 +80,23 @@ internal sealed class ContextObserver : IObserver<DiagnosticListener>, IObserver
     {
     }
 
-    // An event cannot wait for an outcome, so a task that has outlived its transaction is outside of it.
     private static RunningTransaction? FindOpen() =>
         CurrentTransaction.Value is { IsOpen: true } transaction ? transaction : null;
 
+    // The task has outlived the code of its transaction. An event is synchronous, so it blocks during the commit.
+#pragma warning disable RS0030, VSTHRD002
+    private static void WaitForCommit() => CurrentTransaction.FindOpenAsync().AsTask().GetAwaiter().GetResult();
+#pragma warning restore RS0030, VSTHRD002
+
     // EF Core remembers for a second whether commands are observed, so that answer must not depend on the caller.
     private static bool IsEnabled(string name) =>
-        Is(name, RelationalEventId.CommandInitialized) || (IsAboutTransaction(name) && FindOpen() is not null);
+        Is(name, RelationalEventId.CommandInitialized)
+        || (CurrentTransaction.Value is not null && IsAboutTransaction(name));
 
     private static bool IsAboutTransaction(string name) => Is(name, CoreEventId.StartedTracking)
         || Is(name, CoreEventId.StateChanged)
         || Is(name, CoreEventId.SaveChangesFailed)
+        || Is(name, CoreEventId.ContextDisposed)
         || Is(name, RelationalEventId.CommandError)
         || Is(name, RelationalEventId.TransactionCommitting);
 
@@ -91,6 +105,13 @@ internal sealed class ContextObserver : IObserver<DiagnosticListener>, IObserver
 
     private static bool IsChange(EntityState state) => state is not (EntityState.Unchanged or EntityState.Detached);
 
-    private static bool CanChange(CommandSource source) =>
-        source is not (CommandSource.LinqQuery or CommandSource.FromSqlQuery);
+    private static bool IsChange(KeyValuePair<string, object?> value) => value.Value switch
+    {
+        CommandEndEventData command when Is(value.Key, RelationalEventId.CommandInitialized) =>
+            ContextGuard.CanChange(command),
+        StateChangedEventData change => IsChange(change.NewState),
+        EntityEntryEventData tracked when Is(value.Key, CoreEventId.StartedTracking) =>
+            IsChange(tracked.EntityEntry.State),
+        _ => false,
+    };
 }

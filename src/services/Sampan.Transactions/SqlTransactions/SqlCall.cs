@@ -196,6 +196,9 @@ internal sealed class SqlCall(
         await attempt.SettleAsync().ConfigureAwait(false);
         await session.SaveAsync(stop).ConfigureAwait(false);
         attempt.RunChecks();
+
+        // What follows, such as an interceptor of the commit, must not wait for the outcome of this transaction.
+        CurrentTransaction.Enter(transaction: null);
         await attempt.FinishAsync().ConfigureAwait(false);
         if (work.Call is { IsUndo: false } && _gate is { } gate)
         {
@@ -207,10 +210,8 @@ internal sealed class SqlCall(
         return answer;
     }
 
-    // An interceptor that runs after the commit is outside of the transaction, and must not wait for its outcome.
     private async Task CommitAsync(SqlSession session)
     {
-        CurrentTransaction.Enter(transaction: null);
         _stage = Stage.Committing;
         await session.CommitAsync().ConfigureAwait(false);
         _stage = Stage.Committed;

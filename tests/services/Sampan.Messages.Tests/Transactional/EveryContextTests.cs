@@ -1,6 +1,7 @@
 using System.Data;
 using System.Data.Common;
 using Microsoft.EntityFrameworkCore;
+using Microsoft.EntityFrameworkCore.Diagnostics;
 using Microsoft.EntityFrameworkCore.Infrastructure;
 using Microsoft.Extensions.DependencyInjection;
 using Sampan.Messages.Tests.Fixture;
@@ -12,7 +13,7 @@ namespace Sampan.Messages.Tests.Transactional;
 [Collection(DatabaseCollection.Name)]
 public sealed class EveryContextTests(Databases databases)
 {
-    private static readonly string[] _uses = ["read", "add", "attach", "update", "sql"];
+    private static readonly string[] _uses = ["read", "add", "attach", "update", "sql", "query"];
 
     private interface IBank
     {
@@ -30,6 +31,22 @@ public sealed class EveryContextTests(Databases databases)
             ["Own: True True", "SameConnection: True True", "SameDatabase: False False", "Elsewhere: True False"],
             table);
     }
+
+    [Theory]
+    [InlineData("select 1;", false)]
+    [InlineData("-- update\n(SELECT 'it''s; delete', \"into\", `update`, $$; into$$ /* delete */ from t)", false)]
+    [InlineData("with a as (select t.update, replace(b, @into, 'c') from t for no key update) table a", false)]
+    [InlineData("select last_update from t for update", false)]
+    [InlineData("insert into t values (1) returning id", true)]
+    [InlineData("/* select */ Update t set a = 1 returning a", true)]
+    [InlineData("with gone as (delete from t returning id) select * from gone", true)]
+    [InlineData("with a as (select 1) update t set a = 1 returning a", true)]
+    [InlineData("with a as (insert into \"t\" (b) values (1) returning b) select b from a", true)]
+    [InlineData("select 1; truncate t", true)]
+    [InlineData("select * into copy from t", true)]
+    [InlineData("call pay(1)", true)]
+    public void Raw_SQL_is_a_change_unless_it_only_queries(string sql, bool isChange) =>
+        Assert.Equal(isChange, RawQueries.CanChange(sql));
 
     [Theory]
     [OnDatabases]
@@ -109,14 +126,77 @@ public sealed class EveryContextTests(Databases databases)
         await using var app = new TestedBank(await databases.CreateAsync(Access.SqliteContext));
         var other = await databases.CreateAsync(Access.SqliteContext);
 
-        foreach (var use in _uses.Append("change"))
+        foreach (var use in _uses.Concat(["change", "raw read"]))
         {
             await using var context = other.CreateContext();
             var failure = await Record.ExceptionAsync(() => app.RequestAsync(_ => UseAsync(context, use)));
-            Assert.Equal(use is "read" ? null : typeof(InvalidOperationException), failure?.GetType());
+            Assert.Equal(use is "read" or "raw read" ? null : typeof(InvalidOperationException), failure?.GetType());
         }
 
         Assert.Equal("100", await other.ReadBalanceAsync());
+    }
+
+    [Theory]
+    [InlineData("add")]
+    [InlineData("change")]
+    public async Task A_context_on_the_connection_cannot_be_disposed_with_its_changes(string use)
+    {
+        await using var app = new TestedBank(await databases.CreateAsync(Access.SqliteContext));
+
+        var unsaved = await Assert.ThrowsAsync<InvalidOperationException>(() => RunAsync(saves: false));
+        await RunAsync(saves: true);
+
+        Assert.Contains("does not save", unsaved.Message, StringComparison.Ordinal);
+        Assert.Equal(["sent"], app.Sent);
+
+        Task RunAsync(bool saves) => app.RequestAsync(async one =>
+        {
+            await one.SendAsync("sent");
+            await using var second = app.Bank.CreateContext();
+            second.Database.SetDbConnection(one.Transaction.Connection);
+            await second.Database.UseTransactionAsync(one.Transaction);
+            await UseAsync(second, use);
+            await (saves ? second.SaveChangesAsync() : Task.CompletedTask);
+        });
+    }
+
+    [Theory]
+    [InlineData("commits")]
+    [InlineData("throws")]
+    [InlineData("fails at the commit")]
+    public async Task A_task_that_outlives_the_code_changes_data_only_after_a_commit(string end)
+    {
+        var bank = await databases.CreateAsync(Access.SqliteContext);
+        foreach (var use in _uses.Concat(["change", "raw read"]))
+        {
+            var other = await databases.CreateAsync(Access.SqliteContext);
+            var commit = new PausedCommit(fails: end is "fails at the commit");
+            await using var app = new TestedBank(
+                bank, services => services.ConfigureDbContext<BankContext>(options => options.AddInterceptors(commit)));
+            var late = Task.CompletedTask;
+
+            await Record.ExceptionAsync(() => app.RequestAsync(_ =>
+            {
+                late = UseLaterAsync();
+                commit.IsArmed = true;
+                return end is "throws" ? throw new TimeoutException() : Task.CompletedTask;
+            }));
+            commit.Begun.TrySetResult();
+
+            var works = end is "commits" || use is "read" or "raw read";
+            var failure = await Record.ExceptionAsync(() => late);
+            Assert.True(works ? failure is null : failure is InvalidOperationException, $"{use}: {failure}");
+            Assert.True(works || await other.ReadAsync("""select sum("Balance" + 1) from "Accounts" """) is "101");
+
+            async Task UseLaterAsync()
+            {
+                await using var context = other.CreateContext();
+                await commit.Begun.Task;
+                commit.MayEnd.SetResult();
+                await UseAsync(context, use);
+                await context.SaveChangesAsync();
+            }
+        }
     }
 
     [Theory]
@@ -181,9 +261,41 @@ public sealed class EveryContextTests(Databases databases)
             case "update":
                 await accounts.ExecuteUpdateAsync(set => set.SetProperty(one => one.Balance, 1));
                 break;
+            case "query":
+                await context.Database
+                    .SqlQueryRaw<int>("""update "Accounts" set "Balance" = 1 returning 1 as "Value" """).ToListAsync();
+                break;
+            case "raw read":
+                await accounts.FromSqlRaw("""select * from "Accounts" where "Owner" <> 'update'""").ToListAsync();
+                break;
             default:
                 await context.Database.ExecuteSqlRawAsync("""update "Accounts" set "Balance" = 1""");
                 break;
+        }
+    }
+
+    private sealed class PausedCommit(bool fails) : DbTransactionInterceptor
+    {
+        public bool IsArmed { get; set; }
+
+        public TaskCompletionSource Begun { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        public TaskCompletionSource MayEnd { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        public override async ValueTask<InterceptionResult> TransactionCommittingAsync(
+            DbTransaction transaction,
+            TransactionEventData eventData,
+            InterceptionResult result,
+            CancellationToken cancellationToken = default)
+        {
+            if (!IsArmed)
+            {
+                return result;
+            }
+
+            Begun.SetResult();
+            await MayEnd.Task;
+            return fails ? throw new IOException() : result;
         }
     }
 
