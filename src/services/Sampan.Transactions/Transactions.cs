@@ -1,6 +1,5 @@
 using System.Data;
 using System.Diagnostics.CodeAnalysis;
-using System.Text.Json;
 using Microsoft.Extensions.DependencyInjection;
 using Sampan.Idempotency;
 using Sampan.Inbox;
@@ -35,8 +34,6 @@ public sealed class Transactions<TDatabase>
     /// <summary>The services of the request or the job.</summary>
     internal IServiceProvider Caller { get; }
 
-    private RequestJson Json => Caller.GetRequiredService<RequestJson>();
-
     /// <summary>Returns an object whose transactions have another isolation level.</summary>
     public Transactions<TDatabase> WithIsolation(IsolationLevel level) =>
         new(Caller, _choices with { Isolation = level });
@@ -44,14 +41,13 @@ public sealed class Transactions<TDatabase>
     /// <summary>
     /// Returns an object whose transaction takes effect once for the header <c>Idempotency-Key</c> of the current HTTP
     /// request. A retry skips the code, and gets the stored result. An exception stores nothing. The key belongs to
-    /// its user and its tenant. If it returns with another method, URL or <paramref name="request"/>, <c>RunAsync</c>
-    /// throws an <see cref="IdempotencyKeyException"/>.
+    /// its user and its tenant. If it returns with another method, URL or body, <c>RunAsync</c> throws an
+    /// <see cref="IdempotencyKeyException"/>.
     /// </summary>
-    /// <param name="request">What the caller has sent in the body. It is compared as JSON.</param>
     /// <param name="user">The owner of the key; by default, the authenticated user of the request.</param>
     /// <exception cref="IdempotencyKeyException">The header is missing or invalid.</exception>
-    public Transactions<TDatabase> WithIdempotencyHeader<TRequest>(TRequest request, string? user = null) =>
-        new(Caller, _choices with { Key = RequestKey.OfHeader(Caller, Json.Describe(request), user) });
+    public Transactions<TDatabase> WithIdempotencyHeader(string? user = null) =>
+        new(Caller, _choices with { Key = RequestKey.OfHeader(Caller, user) });
 
     /// <summary>Like <see cref="WithIdempotencyHeader"/>, for a key from elsewhere. Call it for each retry.</summary>
     /// <param name="operation">A name that stays the same in all versions. Each operation has its own keys.</param>
@@ -59,11 +55,13 @@ public sealed class Transactions<TDatabase>
     /// <param name="request">All that the caller asks for. It is compared as JSON.</param>
     /// <param name="user">The owner of the key; by default, the user of the HTTP request if there is one.</param>
     /// <exception cref="IdempotencyKeyException">The key is missing or invalid.</exception>
+    /// <exception cref="InvalidOperationException">The request cannot be compared, such as a stream.</exception>
     public Transactions<TDatabase> WithIdempotencyKey<TRequest>(
         string operation, string? key, TRequest request, string? user = null)
     {
         ArgumentException.ThrowIfNullOrWhiteSpace(operation);
-        return new(Caller, _choices with { Key = RequestKey.Of(Caller, operation, key, Json.Describe(request), user) });
+        var values = Caller.GetRequiredService<RequestValues>().Describe(request);
+        return new(Caller, _choices with { Key = RequestKey.Of(Caller, operation, key, values, user) });
     }
 
     /// <summary>
@@ -182,15 +180,14 @@ public sealed class Transactions<TDatabase>
 
     private Task CallAsync(Type service, Delegate given, Func<AttemptScope, Task> code, CancellationToken stop)
     {
-        var passed = new PassedCode(service, given, AttemptAsync);
         return _choices.Key is { } key
-            ? LoadAsync(key, passed, stop)
-            : LoopAsync(call: null, passed, claim: null, stop);
+            ? LoadAsync(key, service, given, AttemptAsync, stop)
+            : LoopAsync(call: null, new PassedCode(service, given, AttemptAsync), claim: null, stop);
 
         async Task<WorkResult> AttemptAsync(AttemptScope scope)
         {
             await code(scope).ConfigureAwait(false);
-            return _choices.Key is { } own ? WorkResult.Stored(RequestJson.Store(own, string.Empty)) : WorkResult.Done;
+            return WorkResult.Done;
         }
     }
 
@@ -198,22 +195,31 @@ public sealed class Transactions<TDatabase>
     private async Task<TResult> CallOnceAsync<TResult>(
         RequestKey key, Type service, Delegate given, Func<AttemptScope, Task<TResult>> code, CancellationToken stop)
     {
-        var type = Json.TypeOf<TResult>();
-        var json = await LoadAsync(key, new PassedCode(service, given, AttemptAsync), stop).ConfigureAwait(false);
-        return JsonSerializer.Deserialize(json, type)!; // It is null only if the code has returned null.
+        var results = Caller.GetRequiredService<StoredResults>();
+        results.Check<TResult>();
+        return results.Read<TResult>(await LoadAsync(key, service, given, AttemptAsync, stop).ConfigureAwait(false));
 
         async Task<WorkResult> AttemptAsync(AttemptScope scope)
         {
             var result = await code(scope).ConfigureAwait(false);
-            return WorkResult.DoneWith(() => RequestJson.Store(key, RequestJson.Write(result, type)));
+            return WorkResult.DoneWith(() => results.Write(result));
         }
     }
 
-    private async Task<string> LoadAsync(RequestKey key, PassedCode code, CancellationToken stop)
+    private async Task<string> LoadAsync(
+        RequestKey key, Type service, Delegate given, Func<AttemptScope, Task<WorkResult>> code, CancellationToken stop)
     {
-        var call = key.CallFor(Caller.GetRequiredService<CurrentTenant>().Find());
-        var stored = await EnterInboxAsync(call, code, check: null, stop).ConfigureAwait(false);
-        return RequestJson.Load(key, stored.WriteJson());
+        var call = await key.CallForAsync(Caller.GetRequiredService<CurrentTenant>().Find()).ConfigureAwait(false);
+        var fingerprint = await key.ReadFingerprintAsync(stop).ConfigureAwait(false);
+        var passed = new PassedCode(service, given, AttemptAsync);
+        var stored = await EnterInboxAsync(call, passed, check: null, stop).ConfigureAwait(false);
+        return key.Load(fingerprint, stored.WriteJson());
+
+        async Task<WorkResult> AttemptAsync(AttemptScope scope)
+        {
+            var result = await code(scope).ConfigureAwait(false);
+            return WorkResult.DoneWith(() => RequestKey.Store(fingerprint, result.WriteJson() ?? string.Empty));
+        }
     }
 
     private async Task<WorkResult> LoopAsync(

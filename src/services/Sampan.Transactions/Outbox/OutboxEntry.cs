@@ -113,10 +113,10 @@ internal sealed class OutboxEntry
     /// <summary>Returns the JSON of the row.</summary>
     public string Write() => JsonSerializer.Serialize(this, OutboxJson.Default.OutboxEntry);
 
-    /// <summary>Returns the hash of a <see cref="Name"/> within its environment, its topic and its tenant.</summary>
+    /// <summary>Returns the hash of a <see cref="Name"/> within its environment, topic, and tenant or user.</summary>
     public string HashName()
     {
-        var tenant = Tenant.Parse(Headers.GetValueOrDefault(TenantHeader)) is { IsUser: false } own ? own.Name : null;
+        var tenant = Tenant.Parse(Headers.GetValueOrDefault(TenantHeader))?.Name;
         string?[] parts = [Root, Topic, tenant, Name];
         var text = string.Join('/', parts.Select(part => Uri.EscapeDataString(part ?? string.Empty)));
         return Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(text)));

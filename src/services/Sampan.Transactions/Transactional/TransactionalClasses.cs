@@ -1,4 +1,6 @@
 using System.Data;
+using System.Text.Json;
+using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http.Json;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
@@ -30,8 +32,7 @@ internal static class TransactionalClasses
         RefusalResponses.AddTo(services);
         OutboxServices.AddReferencedPackage(services);
         services.AddLogging().TryAddScoped<CallerScope>();
-        services.TryAddSingleton(
-            provider => new RequestJson(provider.GetRequiredService<IOptions<JsonOptions>>().Value.SerializerOptions));
+        AddIdempotency(services);
         return services
             .AddKeyedSingleton(typeof(TDatabase), (provider, _) => create(provider))
             .AddTransient(caller => new Transactions<TDatabase>(caller));
@@ -85,5 +86,16 @@ internal static class TransactionalClasses
                 $"{actual.Name} has [Transactional], but it was added as {declared.Name}, so it would run without a "
                 + $"transaction. Add {actual.Name} itself as the handler or the step.");
         }
+    }
+
+    private static void AddIdempotency(IServiceCollection services)
+    {
+        services.TryAddEnumerable(ServiceDescriptor.Singleton<IStartupFilter, SentBodies>());
+        services.TryAddSingleton(provider => new Arrivals(provider));
+        services.TryAddSingleton(provider => new RequestValues(JsonOf(provider)));
+        services.TryAddSingleton(provider => new StoredResults(JsonOf(provider)));
+
+        static JsonSerializerOptions JsonOf(IServiceProvider provider) =>
+            provider.GetRequiredService<IOptions<JsonOptions>>().Value.SerializerOptions;
     }
 }

@@ -16,6 +16,9 @@ public sealed class Databases : IDisposable
     private PgBouncer? _bouncer;
     private int _count;
 
+    /// <summary>A folder that is deleted with the databases.</summary>
+    public string Folder => _folder;
+
     public void Dispose()
     {
         _bouncer?.Dispose();

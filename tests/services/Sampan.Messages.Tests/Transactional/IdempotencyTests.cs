@@ -11,6 +11,7 @@ using Microsoft.EntityFrameworkCore;
 using Microsoft.Extensions.DependencyInjection;
 using Sampan.Messages.Tests.Fixture;
 using Sampan.Sagas.Tests.Fixture;
+using Sampan.Tenants;
 using KeyTransaction = store::Sampan.KeyTransaction;
 
 namespace Sampan.Messages.Tests.Transactional;
@@ -46,6 +47,11 @@ public sealed class IdempotencyTests(Databases databases, SharedQueue queue) : I
         await using var app = new TestedBank(
             bank, services => services.ConfigureDbContext<BankContext>(options => options.AddInterceptors(failing)));
 
+        // The application retries within its HTTP request.
+        app.Tester.Services.GetRequiredService<IHttpContextAccessor>().HttpContext = new DefaultHttpContext
+        {
+            User = new ClaimsPrincipal(new ClaimsIdentity([new Claim("sub", "ann")], "test")),
+        };
         await Assert.ThrowsAsync<TransactionInDoubtException>(() => PayAsync(app, "17", 30));
 
         Assert.Equal(70, (await PayAsync(app, "17", 30)).Balance);
@@ -94,56 +100,65 @@ public sealed class IdempotencyTests(Databases databases, SharedQueue queue) : I
     }
 
     [Fact]
-    public async Task Requests_are_compared_by_all_their_values()
+    public async Task Keys_and_names_belong_to_each_kind_of_tenant()
     {
         await using var app = new TestedBank(await databases.CreateAsync(Access.SqliteConnection));
-        var transactions = app.Tester.Services.GetRequiredService<Transactions<DbConnection>>();
+        var tenants = app.Tester.Services.GetRequiredService<CurrentTenant>();
+        Tenant?[] owners =
+            [null, new("ann"), new("bob", "crm", "1f"), new("cy", "shop", Tenant.User), new("di", "shop", Tenant.User)];
 
-        Assert.True(await IsRetryAsync(new { Amount = 5 }, new { Note = (string?)null, Amount = 5, Fee = 0 }));
-        Assert.True(await IsRetryAsync(
-            new Dictionary<string, int> { ["a"] = 1, ["b"] = 2 },
-            new Dictionary<string, int> { ["b"] = 2, ["a"] = 1 }));
-        Assert.False(await IsRetryAsync((1, "ann"), (2, "ann")));
-        Assert.False(await IsRetryAsync(new { Limit = (int?)0 }, new { Limit = (int?)null }));
-        Assert.False(await IsRetryAsync<Method, Method>(new Card("1"), new Card("2")));
-        Assert.False(await IsRetryAsync<int[], int[]>([1, 2], [2, 1]));
-        await Assert.ThrowsAsync<InvalidOperationException>(() => IsRetryAsync(new { By = (Method)new Card("1") }, 0));
-
-        async Task<bool> IsRetryAsync<TFirst, TSecond>(TFirst first, TSecond second)
+        foreach (var owner in owners.Concat(owners))
         {
-            var key = Guid.NewGuid().ToString();
-            await transactions.WithIdempotencyKey("pay", key, first).RunAsync((IOutbox _) => Task.CompletedTask);
-            var retry = transactions.WithIdempotencyKey("pay", key, second)
-                .RunAsync((IOutbox _) => Task.FromException(new TimeoutException()));
-            var failure = await Record.ExceptionAsync(() => retry);
-            Assert.True(failure is null or IdempotencyKeyException, failure?.ToString());
-            return failure is null;
+            using var entered = tenants.Restore(owner);
+            var name = owner?.Name ?? "none";
+            var answer = await app.Tester.Services.GetRequiredService<Transactions<DbConnection>>()
+                .WithIdempotencyKey("fee", "2027-01", 10)
+                .RunAsync(async (IOutbox outbox) =>
+                {
+                    Assert.False(await outbox.CancelAsync("orders", "reminder"));
+                    MessageOptions named = new() { Name = "reminder", Delay = TimeSpan.FromDays(1), IsRaw = true };
+                    await outbox.SendAsync("orders", name, key: null, named);
+                    return name;
+                });
+            Assert.Equal(name, answer);
         }
+
+        await app.AssertAsync(100, "none", "ann", "bob", "cy", "di");
     }
 
-    [Fact]
-    public async Task A_result_that_a_retry_could_not_get_commits_nothing()
+    [Theory]
+    [InlineData("the same services", false)]
+    [InlineData("the services of the request", false)]
+    [InlineData("a scope of its own", true)]
+    [InlineData("the next request", true)]
+    public async Task A_key_in_the_same_HTTP_request_is_no_retry(string second, bool isRetry)
     {
         await using var app = new TestedBank(await databases.CreateAsync(Access.SqliteConnection));
+        await using var request = app.Tester.Services.CreateAsyncScope();
+        await using var own = app.Tester.Services.CreateAsyncScope();
+        var accessor = app.Tester.Services.GetRequiredService<IHttpContextAccessor>();
+        accessor.HttpContext = new DefaultHttpContext { RequestServices = request.ServiceProvider };
+        await AddAsync(app.Tester.Services, -7);
 
-        await Assert.ThrowsAsync<InvalidOperationException>(() => ReturnAsync(Results.Ok(1)));
-        await Assert.ThrowsAsync<InvalidOperationException>(() => ReturnAsync(SagaAnswer.Done));
-        await Assert.ThrowsAsync<InvalidOperationException>(() => ReturnAsync(new Hidden(1)));
-        await Assert.ThrowsAsync<InvalidOperationException>(() => ReturnAsync<Method>(new Card("1")));
-        await Assert.ThrowsAsync<InvalidOperationException>(() => ReturnAsync(new string('x', 70_000)));
-        await app.AssertAsync(100);
+        if (second is "the next request")
+        {
+            accessor.HttpContext = new DefaultHttpContext();
+        }
 
-        Assert.Equal((1, "a"), await ReturnAsync((1, "a")));
-        Assert.Equal(new { Id = 1 }, await ReturnAsync(new { Id = 1 }));
-        Assert.Null(await ReturnAsync<Card?>(null));
+        var services = second switch
+        {
+            "the services of the request" => request.ServiceProvider,
+            "a scope of its own" => own.ServiceProvider,
+            _ => app.Tester.Services,
+        };
+        var failure = await Record.ExceptionAsync(() => AddAsync(services, 7));
 
-        Task<T> ReturnAsync<T>(T result) => app.Tester.Services.GetRequiredService<Transactions<DbConnection>>()
-            .WithIdempotencyKey("return", Guid.NewGuid().ToString(), 0)
-            .RunAsync(async (Scripted one) =>
-            {
-                await one.AddAsync(1);
-                return result;
-            });
+        Assert.Equal(isRetry ? null : typeof(InvalidOperationException), failure?.GetType());
+        await app.AssertAsync(93);
+
+        static Task AddAsync(IServiceProvider services, int amount) => services
+            .GetRequiredService<Transactions<DbConnection>>().WithIdempotencyKey("transfer", "17", 7, "ann")
+            .RunAsync((Scripted one) => one.AddAsync(amount));
     }
 
     [Fact]
@@ -189,7 +204,7 @@ public sealed class IdempotencyTests(Databases databases, SharedQueue queue) : I
             await PayAsync(order, transactions) + await PayAsync(order, transactions));
 
         static Task<decimal> PayAsync(Order order, Transactions<BankContext> transactions) => transactions
-            .WithIdempotencyHeader(order)
+            .WithIdempotencyHeader()
             .RunAsync(async (BankContext bank) => (await bank.Accounts.SingleAsync()).Balance -= order.Number);
     }
 
@@ -212,13 +227,4 @@ public sealed class IdempotencyTests(Databases databases, SharedQueue queue) : I
     }
 
     private sealed record Receipt(Guid Id, decimal Balance);
-
-    private record Method;
-
-    private sealed record Card(string Number) : Method;
-
-    private sealed class Hidden(int secret)
-    {
-        public int Value { get; private set; } = secret;
-    }
 }

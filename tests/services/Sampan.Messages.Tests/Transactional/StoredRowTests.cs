@@ -1,4 +1,6 @@
 using System.Data.Common;
+using System.Security.Claims;
+using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
 using Sampan.Messages.Tests.Fixture;
 using Sampan.Outbox;
@@ -24,6 +26,28 @@ public sealed class StoredRowTests(Databases databases)
     }
 
     [Fact]
+    public async Task A_request_of_format_1_with_a_header_answers_its_retry()
+    {
+        await using var app = await OpenAsync(SqlDialect.Sqlite.CreateInboxSql, "request-1.txt");
+        using var body = new MemoryStream("""{ "number": 30.0, "customer": "bob" }"""u8.ToArray());
+        var http = new DefaultHttpContext
+        {
+            User = new ClaimsPrincipal(new ClaimsIdentity([new Claim("sub", "bob")], "test")),
+            Request = { Method = "POST", Path = "/pay", ContentType = "application/json", Body = body },
+        };
+        http.Request.Headers["Idempotency-Key"] = "18";
+        body.Position = 5;
+        app.Tester.Services.GetRequiredService<IHttpContextAccessor>().HttpContext = http;
+        using var entered = app.Tester.Services.GetRequiredService<CurrentTenant>().Enter("acme");
+
+        var stored = await app.Tester.Services.GetRequiredService<Transactions<DbConnection>>()
+            .WithIdempotencyHeader().RunAsync((DbConnection _) => Task.FromResult(new Ring()));
+
+        Assert.Same(stored, stored.Next);
+        Assert.Equal(5, body.Position);
+    }
+
+    [Fact]
     public async Task A_named_message_of_format_1_can_be_read_and_canceled()
     {
         await using var app = await OpenAsync(SqlDialect.Sqlite.CreateDelayedSql, "named-message-1.txt");
@@ -41,5 +65,10 @@ public sealed class StoredRowTests(Databases databases)
         await bank.ExecuteAsync(
             await File.ReadAllTextAsync(Path.Combine(RepositoryRoot.Path, "tests/compatibility", fixture)));
         return new TestedBank(bank);
+    }
+
+    private sealed class Ring
+    {
+        public Ring? Next { get; set; }
     }
 }
