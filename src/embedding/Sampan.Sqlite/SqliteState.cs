@@ -29,21 +29,21 @@ public abstract class SqliteState(string fileName = "state.db") : IAtomicState, 
     /// <param name="values">The values, of the types that Microsoft.Data.Sqlite supports.</param>
     /// <exception cref="CommandException">A constraint is violated.</exception>
     public object? Run(string sql, params ReadOnlySpan<object?> values) =>
-        Database.Run(sql, values, 0, static (rows, _) => rows.Read() && !rows.IsDBNull(0) ? rows.GetValue(0) : null);
+        Database.Run(sql, values, static (statement, given) => statement.Run(given));
 
     /// <summary>Runs a query as <see cref="Run"/> does, and converts each of its rows.</summary>
     public IReadOnlyList<TRow> Query<TRow>(
         string sql, Func<SqliteDataReader, TRow> convert, params ReadOnlySpan<object?> values) =>
-        Database.Run(sql, values, convert, static (rows, convertRow) =>
+        Database.Run(sql, values, (statement, given) => statement.Run(given, rows =>
         {
             var all = new List<TRow>();
             while (rows.Read())
             {
-                all.Add(convertRow(rows));
+                all.Add(convert(rows));
             }
 
             return all;
-        });
+        }));
 
     /// <summary>Closes the database without a commit. The store calls it.</summary>
     public void Dispose()

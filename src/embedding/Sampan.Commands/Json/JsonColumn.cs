@@ -26,7 +26,6 @@ internal sealed class JsonColumn
     private readonly Dictionary<string, JsonColumn?> _derived = new(StringComparer.Ordinal);
     private readonly Dictionary<long, JsonColumn[]> _values = [];
     private readonly Dictionary<string, long?> _named = new(StringComparer.Ordinal);
-    private readonly bool _mayBeZeroOrNull;
     private (JsonColumn Column, long Value)[]? _members;
     private int? _alwaysWritten;
     private JsonColumn? _whole;
@@ -39,8 +38,6 @@ internal sealed class JsonColumn
         IsSet = info is { Type.IsGenericType: true } && _sets.Contains(info.Type.GetGenericTypeDefinition());
         IsEnum = info is { Type.IsEnum: true } && Enum.GetNames(info.Type).Length > 0;
         IsTime = info?.Type == typeof(DateTime);
-        _mayBeZeroOrNull = info is { Kind: JsonTypeInfoKind.None, Type: var type }
-            && (Nullable.GetUnderlyingType(type) is not null || _open.Contains(type));
         Size = new ObjectSize(info);
         all.Add(this);
     }
@@ -113,9 +110,11 @@ internal sealed class JsonColumn
     /// The places of <c>0</c> and <c>false</c>, if the values can also be null. The sum of this column treats all three
     /// as absent, because JSON can omit a default value.
     /// </summary>
-    public JsonColumn? Zeros => _mayBeZeroOrNull
+    public JsonColumn? Zeros => MayBeZeroOrNull
         ? field ??= new JsonColumn(this, Path, info: null, _all) { Id = Hash64.Join(Id, "zeros"u8) }
         : null;
+
+    private bool MayBeZeroOrNull { get; init; }
 
     /// <summary>Returns the same column for a derived type; null if its name is unknown.</summary>
     public JsonColumn? DerivedOf(string name)
@@ -172,7 +171,8 @@ internal sealed class JsonColumn
             same = same._parent;
         }
 
-        return same ?? new JsonColumn(this, Path + step, info, _all);
+        var mayBeBoth = type is not null && (Nullable.GetUnderlyingType(type) is not null || _open.Contains(type));
+        return same ?? new JsonColumn(this, Path + step, info, _all) { MayBeZeroOrNull = mayBeBoth };
     }
 
     /// <summary>The result of a scan for one column.</summary>

@@ -68,7 +68,7 @@ internal readonly record struct AppliedRecord(uint Build, bool IsOutvoted, ulong
         }
 
         var flagged = whole with { IsDisputed = reader.Flag(), IsCheckpointUntried = reader.Flag() };
-        return IsIntact(ref reader, bytes.Span) ? flagged : whole;
+        return !reader.IsDamaged && ChecksumOfFlags(bytes.Span[..^reader.Left]) == reader.UInt32() ? flagged : whole;
     }
 
     /// <summary>Encodes the record.</summary>
@@ -90,8 +90,11 @@ internal readonly record struct AppliedRecord(uint Build, bool IsOutvoted, ulong
         writer.UInt32(Crc32C.Of(writer.Written));
         writer.Flag(IsDisputed);
         writer.Flag(IsCheckpointUntried);
-        writer.UInt32(Crc32C.Of(writer.Written));
+        writer.UInt32(ChecksumOfFlags(writer.Written));
     }
+
+    // It ties the flags to the previous checksum. One over all bytes would be the same for each intact record.
+    private static uint ChecksumOfFlags(ReadOnlySpan<byte> bytes) => Crc32C.Of(bytes[^(sizeof(uint) + 2)..]);
 
     private static bool IsIntact(ref ByteReader reader, ReadOnlySpan<byte> all) =>
         Crc32C.Of(all[..^reader.Left]) == reader.UInt32() && !reader.IsDamaged;

@@ -13,7 +13,6 @@ internal sealed class OpenDatabase(string path) : IDisposable
     private const int StatementsMax = 256;
     private const int DeferredViolations = 10; // SQLITE_DBSTATUS_DEFERRED_FKS
 
-    // A statement is not in the dictionary while it runs, so a row's conversion can run the same SQL.
     private readonly Dictionary<string, UserStatement> _statements = new(StringComparer.Ordinal);
     private (OwnStatement Begin, OwnStatement Keep, OwnStatement Undo, RecordTable Records)? _own;
     private bool _mayWrite;
@@ -61,18 +60,19 @@ internal sealed class OpenDatabase(string path) : IDisposable
             new(Connection));
     }
 
-    /// <summary>Runs SQL of the application; see <see cref="UserStatement.Run"/>.</summary>
-    public TResult Run<TArgument, TResult>(
-        string sql, ReadOnlySpan<object?> values, TArgument argument, Func<SqliteDataReader, TArgument, TResult> read)
+    /// <summary>Runs SQL of the application with a function, which gets its statement and its values.</summary>
+    public TResult Run<TResult>(
+        string sql, ReadOnlySpan<object?> values, Func<UserStatement, ReadOnlySpan<object?>, TResult> run)
     {
         _failure?.Throw();
-        var statement = _statements.Remove(sql, out var known) ? known : new UserStatement(Connection, sql);
+        var cached = Find(sql);
+        var statement = cached ?? new UserStatement(Connection, sql);
         var wasUserCode = _isUserCode;
-        _isUserCode = true;
+        _isUserCode = statement.IsRunning = true;
         try
         {
             return _mayWrite || statement.IsReadOnly
-                ? statement.Run(values, argument, read)
+                ? run(statement, values)
                 : throw new InvalidOperationException($"Only a command can change the state, but a read runs: {sql}");
         }
         catch (SqliteException error)
@@ -87,7 +87,11 @@ internal sealed class OpenDatabase(string path) : IDisposable
         finally
         {
             _isUserCode = wasUserCode;
-            Keep(sql, statement);
+            statement.IsRunning = false;
+            if (cached is null)
+            {
+                statement.Dispose();
+            }
         }
     }
 
@@ -168,17 +172,20 @@ internal sealed class OpenDatabase(string path) : IDisposable
             : null;
     }
 
-    private void Keep(string sql, UserStatement statement)
+    // Returns null if the statement is running. No statement is disposed while the application's code can use it.
+    private UserStatement? Find(string sql)
     {
-        if (_statements.Count == StatementsMax)
+        if (_statements.TryGetValue(sql, out var known))
+        {
+            return known.IsRunning ? null : known;
+        }
+
+        if (_statements.Count >= StatementsMax && !_isUserCode)
         {
             Forget();
         }
 
-        if (!_statements.TryAdd(sql, statement))
-        {
-            statement.Dispose();
-        }
+        return _statements.Count < StatementsMax ? _statements[sql] = new UserStatement(Connection, sql) : null;
     }
 
     private void Forget()

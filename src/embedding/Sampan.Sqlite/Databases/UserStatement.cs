@@ -8,6 +8,8 @@ namespace Sampan.Databases;
 internal sealed partial class UserStatement : IDisposable
 {
     private readonly SqliteCommand _command;
+    private PlainStatement? _plain;
+    private bool _isPrepared;
     private bool? _isReadOnly;
 
     /// <summary>Accepts SQL, or throws an <see cref="InvalidOperationException"/>.</summary>
@@ -24,6 +26,9 @@ internal sealed partial class UserStatement : IDisposable
         _command.CommandText = sql;
     }
 
+    /// <summary>Whether it is running. The conversion of a row can run the same SQL.</summary>
+    public bool IsRunning { get; set; }
+
     /// <summary>Whether none of its statements changes the database.</summary>
     public bool IsReadOnly => _isReadOnly ??= FindsNoChange();
 
@@ -34,13 +39,26 @@ internal sealed partial class UserStatement : IDisposable
         matchTimeoutMilliseconds: -1)]
     private static partial Regex Rollback { get; }
 
+    /// <summary>Runs all statements, and returns the first value of the first query.</summary>
+    public object? Run(ReadOnlySpan<object?> values)
+    {
+        if (!_isPrepared)
+        {
+            _plain = PlainStatement.TryPrepare(_command.Connection?.Handle, _command.CommandText);
+            _isPrepared = true;
+        }
+
+        return _plain?.TryBind(values) == true
+            ? _plain.Run()
+            : Run(values, static rows => rows.Read() && !rows.IsDBNull(0) ? rows.GetValue(0) : null);
+    }
+
     /// <summary>Runs all statements, and returns what a function makes of the rows of the first query.</summary>
-    public TResult Run<TArgument, TResult>(
-        ReadOnlySpan<object?> values, TArgument argument, Func<SqliteDataReader, TArgument, TResult> read)
+    public TResult Run<TResult>(ReadOnlySpan<object?> values, Func<SqliteDataReader, TResult> read)
     {
         Bind(values);
         using var rows = _command.ExecuteReader();
-        var result = read(rows, argument);
+        var result = read(rows);
 
         // Disposal would run the remaining statements too, but discard their errors.
         while (rows.NextResult())
@@ -52,7 +70,11 @@ internal sealed partial class UserStatement : IDisposable
     }
 
     /// <inheritdoc/>
-    public void Dispose() => _command.Dispose();
+    public void Dispose()
+    {
+        _plain?.Dispose();
+        _command.Dispose();
+    }
 
     private void Bind(ReadOnlySpan<object?> values)
     {

@@ -28,6 +28,7 @@ public sealed class ReadyStateInSqliteTests : ReadyStateTests<ReadyStates.InSqli
         using var users = new Users();
         Assert.Equal("0", users.Apply("INSERT INTO users VALUES (9, 'joe')"));
         Assert.Equal(reason, users.Apply(First + sql));
+        Assert.Equal(reason, users.Apply(First, sql));
         ((IDurableState)users).Commit([]);
         Assert.Equal(["joe"], users.Query("SELECT name FROM users", row => row.GetString(0)));
     }
@@ -42,7 +43,7 @@ public sealed class ReadyStateInSqliteTests : ReadyStateTests<ReadyStates.InSqli
     public void Wrong_SQL_stops_the_group_and_is_no_failure_of_the_storage(string sql, string reason)
     {
         using var users = new Users();
-        var failure = Assert.Throws<InvalidOperationException>(() => users.Apply(First + sql));
+        var failure = Assert.Throws<InvalidOperationException>(() => users.Apply(First, sql));
         Assert.Contains(reason, failure.Message);
         Assert.False(((IDurableState)users).IsStorageFailure(failure.InnerException!));
     }
@@ -77,8 +78,16 @@ public sealed class ReadyStateInSqliteTests : ReadyStateTests<ReadyStates.InSqli
     public void Values_are_bound_anew_and_a_query_can_run_inside_itself()
     {
         using var users = new Users();
-        object?[] values = [1L, "one", null, 1.5, new byte[] { 1, 2, 3 }, "a longer text", 2L];
-        Assert.Equal(values, values.Select(value => users.Run("SELECT $1", [value])));
+        object?[] values =
+            [1L, "one", null, 1.5, new byte[] { 1, 2 }, "ä\0b", "", Array.Empty<byte>(), 2, ulong.MaxValue, 1.5m, true];
+        foreach (var sql in (string[])["SELECT $2", "SELECT typeof($2) || hex($2) || $1"])
+        {
+            // Only a single statement bypasses Microsoft.Data.Sqlite.
+            Assert.All(values, value => Assert.Equal(users.Run($"{sql}; -- more", 0, value), users.Run(sql, 0, value)));
+        }
+
+        Assert.Equal("a longer text", users.Run("SELECT $2", 0, "a longer text"));
+        Assert.Throws<InvalidOperationException>(() => users.Run("SELECT $2", 0));
         Assert.Equal(2L, Assert.Single(users.Query("SELECT $1", _ => users.Run("SELECT $1", 2), 1)));
     }
 
@@ -106,11 +115,11 @@ public sealed class ReadyStateInSqliteTests : ReadyStateTests<ReadyStates.InSqli
             () => renamed.Open(users.Context)).Message);
     }
 
-    private sealed record Sql(string Text) : ICommand<Users, int>
+    private sealed record Sql(string[] Texts) : ICommand<Users, int>
     {
         public int Apply(Users state, CommandContext context)
         {
-            state.Run(Text);
+            Array.ForEach(Texts, text => state.Run(text));
             return 0;
         }
     }
@@ -130,7 +139,7 @@ public sealed class ReadyStateInSqliteTests : ReadyStateTests<ReadyStates.InSqli
         };
 
         /// <summary>Returns the JSON of the result, or the reason of the refusal.</summary>
-        public string Apply(string sql)
+        public string Apply(params string[] sql)
         {
             var machine = new CommandStateMachine<Users>(_commands);
             using var unused = machine.State;
