@@ -99,6 +99,15 @@ public sealed class StateAnalyzerTests
         """,
         _empty.WithOptions(_empty.Options.WithOutputKind(OutputKind.ConsoleApplication)));
 
+    // An editor runs the analyzer while the code is incomplete.
+    [Fact]
+    public async Task Code_with_errors_is_analyzed()
+    {
+        var tree = CSharpSyntaxTree.ParseText(Command("A", "{ s.Sum = DateTime.Now.Ticks; s.Get(,).X++; throw; }"));
+        var errors = await _empty.AddSyntaxTrees(tree).WithAnalyzers([CreateAnalyzer()]).GetAnalyzerDiagnosticsAsync();
+        Assert.Equal(["SAMPAN001"], errors.Select(error => error.Id));
+    }
+
     // Each method calls the next one twice, so there are 2^60 paths.
     [Fact]
     public Task The_analysis_of_huge_or_endless_code_ends() => CheckAsync(

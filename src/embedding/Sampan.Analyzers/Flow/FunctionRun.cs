@@ -223,7 +223,13 @@ internal sealed class FunctionRun(Analysis analysis, Function function, SyntaxNo
     // A handler of all exceptions also runs for others, so only a refusal in the same state counts there.
     private void Rethrow(BasicBlock block, Point point)
     {
-        var handler = RegionsAround(block).First(region => region.Kind == ControlFlowRegionKind.Catch);
+        var handler = RegionsAround(block).FirstOrDefault(region => region.Kind == ControlFlowRegionKind.Catch);
+        if (handler is null)
+        {
+            // The code does not compile, but an editor analyzes it.
+            return;
+        }
+
         if (_caught.TryGetValue((handler.LastBlockOrdinal, point.State.IsChanged), out var refusal)
             || (handler.ExceptionType.IsCommandException()
                 && _caught.TryGetValue((handler.LastBlockOrdinal, false), out refusal)))
