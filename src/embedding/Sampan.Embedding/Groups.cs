@@ -35,18 +35,29 @@ public sealed class Groups<TState>
     ];
 
     /// <summary>
-    /// Creates a group on this store. Every store in <paramref name="voters"/> calls this with the same stores. Returns
-    /// when this store has recorded the group, and does nothing if it exists. Throws a <see cref="RaftException"/> if
-    /// this could create a second group with that number, for example after the only voter has lost its disk.
+    /// Creates a group on the three stores with the fewest groups, or on all stores if there are fewer. Call it on any
+    /// store. It does nothing if the group exists, so you can repeat it. A new group needs an answer from every store,
+    /// because a silent store may have a group with that number. Otherwise this throws a <see cref="RaftException"/>.
+    /// </summary>
+    public Task<Group<TState>> CreateAsync(ulong group, CancellationToken cancellation = default) =>
+        CreateOnAsync(group, voters: null, cancellation);
+
+    /// <summary>
+    /// The same on the stores in <paramref name="voters"/>. On one of these stores, it returns when that store has
+    /// recorded the group, and does not wait for silent stores. All callers must therefore name the same voters.
     /// </summary>
     public async Task<Group<TState>> CreateAsync(
         ulong group, IEnumerable<ulong> voters, CancellationToken cancellation = default)
     {
-        Check(group);
-        await RequireNoTransactionAsync().ConfigureAwait(false);
-        _ = _store.Raft; // It throws before the start.
-        await _store.Creation.CreateAsync(new GroupId(group), [.. voters], cancellation).ConfigureAwait(false);
-        return _store.Group<TState>(group);
+        ulong[] stores = [.. voters.Distinct().Order()];
+        if (stores is [] or [0, ..] or { Length: > Configuration.MembersMax })
+        {
+            throw new ArgumentException(
+                $"The voters are [{string.Join(", ", stores)}]; name 1 to {Configuration.MembersMax} store IDs above 0.",
+                nameof(voters));
+        }
+
+        return await CreateOnAsync(group, stores, cancellation).ConfigureAwait(false);
     }
 
     /// <summary>
@@ -89,6 +100,15 @@ public sealed class Groups<TState>
 
     private static ValueTask RequireNoTransactionAsync() =>
         CurrentTransaction.RequireNoneAsync($"The creation or removal of a group {RunningTransaction.CannotJoin}");
+
+    private async Task<Group<TState>> CreateOnAsync(ulong group, ulong[]? voters, CancellationToken cancellation)
+    {
+        Check(group);
+        await RequireNoTransactionAsync().ConfigureAwait(false);
+        _ = _store.Raft; // It throws before the start.
+        await _store.Tenants.CreateAsync(new GroupId(group), voters, cancellation).ConfigureAwait(false);
+        return _store.Group<TState>(group);
+    }
 
     private void Check(ulong group)
     {

@@ -30,7 +30,7 @@ public sealed record SampanOptions
     /// <summary>
     /// The stores that create the groups together at their first start. Every other store waits until a
     /// membership change adds it. A store without data needs this setting if <see cref="Stores"/> has several entries.
-    /// It has no effect on groups that exist, so it may name stores that have left the cluster.
+    /// It has no effect on a store that has been in use, so it may name stores that have left the cluster.
     /// </summary>
     public IList<ulong> Founders { get; set; } = [];
 

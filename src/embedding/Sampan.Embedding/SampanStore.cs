@@ -52,7 +52,9 @@ public sealed class SampanStore : IAsyncDisposable
         Guards = groups.Guards = new StateGuards(
             Host, options, environment, _log, () => [.. groups.Ranges.SelectMany(range => range.GuardedTypes)]);
         Presence = new GroupPresence(Host, options);
-        Creation = new GroupCreation(Host, options);
+        Summaries = new StoreSummaries(Host, options);
+        Creation = new GroupCreation(Host, options, Summaries);
+        Tenants = new DynamicCreation(Host, options, Summaries);
         StoreInstruments.Add(_instruments, this, _events);
         foreach (var range in groups.Ranges)
         {
@@ -118,8 +120,14 @@ public sealed class SampanStore : IAsyncDisposable
     /// <summary>The parts of the store.</summary>
     internal StoreHost Host { get; }
 
-    /// <summary>Creates groups.</summary>
+    /// <summary>Asks all stores about their groups.</summary>
+    internal StoreSummaries Summaries { get; }
+
+    /// <summary>Creates the declared groups.</summary>
     internal GroupCreation Creation { get; }
+
+    /// <summary>Creates groups at run time.</summary>
+    internal DynamicCreation Tenants { get; }
 
     /// <summary>Checks and compares the states of the application.</summary>
     internal StateGuards Guards { get; }
@@ -232,7 +240,7 @@ public sealed class SampanStore : IAsyncDisposable
         OptionRules.CheckChange(Options, changed);
         var peers = EmbeddedSettings.PeersOf(changed);
         Host.Transport?.SetPeers(peers);
-        Creation.Listed = peers;
+        Summaries.Listed = peers;
     }
 
     /// <summary>
@@ -291,7 +299,7 @@ public sealed class SampanStore : IAsyncDisposable
         RestoredCluster.CheckGroups(Options, _files, Host, Guards.Build);
     }
 
-    /// <summary>Starts the store and creates its groups, if this store is one of their founders.</summary>
+    /// <summary>Starts the store, and creates the declared groups that no store has.</summary>
     internal async Task StartAsync(CancellationToken cancellation)
     {
         Host.Store.Start();
@@ -321,6 +329,7 @@ public sealed class SampanStore : IAsyncDisposable
         {
             _ = Host.Jobs.Start(
                 StoreJob.Every(2 * Options.ElectionTimeout, "find missing groups", Presence.CompareAsync));
+            _ = Host.Jobs.Start(StoreJob.Every(2 * Options.ElectionTimeout, "finish new groups", Tenants.FinishAsync));
         }
 
         _hasStarted = true;

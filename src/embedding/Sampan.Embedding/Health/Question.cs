@@ -50,6 +50,17 @@ internal enum Question : byte
     /// <summary>The receiver tells whether its replica of one group can serve.</summary>
     Serving = 36,
 
+    /// <summary>The receiver tells how many groups it has, and which stores it knows.</summary>
+    Summary = 37,
+
+    /// <summary>The receiver tells what it has of one group, and holds a claim to create it.</summary>
+    Claim = 38,
+
+    /// <summary>
+    /// The receiver creates its replica of a claimed group. An answer with more than a byte is a failure.
+    /// </summary>
+    Founding = 39,
+
     /// <summary>The receiver sends an index, and the hash of the keys that a region had there.</summary>
     RegionHash = 40,
 

@@ -1,168 +1,152 @@
 using Sampan.Composition;
 using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
-using Sampan.Transport;
 
 namespace Sampan.Members;
 
 /// <summary>
-/// Creates the groups of an embedded store, unless that could begin a second history of a group. The engine prevents
-/// this with the records of the other first voters. A group with one voter has none, and a recovery has replaced them,
-/// so in these cases the other stores are asked whether they have the group (docs/internals/identity.md). Any thread.
+/// Creates the declared groups of an embedded store. A new cluster creates them on its founders. A group that a later
+/// version declares is created on the current voters (docs/internals/many-groups.md). Any thread.
 /// </summary>
-internal sealed class GroupCreation(StoreHost host, SampanOptions options)
+internal sealed class GroupCreation
 {
-    private static readonly TimeSpan _connectionLimit = TimeSpan.FromSeconds(3);
+    private readonly StoreHost _host;
+    private readonly SampanOptions _options;
+    private readonly StoreSummaries _summaries;
+    private readonly OwnCreation _own;
+    private readonly ulong[] _founders;
 
-    /// <summary>The other stores in the settings.</summary>
-    public IReadOnlyList<PeerAddress> Listed { get; set; } = EmbeddedSettings.PeersOf(options);
+    // While this store may create groups on the founders, no other store may choose their voters.
+    private volatile bool _mayUseFounders = true;
+
+    /// <summary>Creates it for a store that has not started.</summary>
+    public GroupCreation(StoreHost host, SampanOptions options, StoreSummaries summaries)
+    {
+        _host = host;
+        _options = options;
+        _summaries = summaries;
+        _own = new OwnCreation(host, summaries);
+        _founders = [.. OptionRules.FoundersOf(options)];
+        _ = new GroupClaims(host, group => host.Find(group) is { } range && (range.IsDynamic || !_mayUseFounders));
+    }
 
     /// <summary>Why a declared group has not been created; null if the store waits for none.</summary>
     public string? Obstacle { get; private set; }
 
+    /// <summary>Whether this store has started as a founder without a history.</summary>
+    public bool IsFirstStart { get; private set; }
+
+    // A founder that has lost its disk looks the same, so OwnCreation and the engine protect the existing groups.
+    private bool IsNewFounder => _founders.Contains(_options.Store)
+        && _host.Statuses.All(GroupClaims.IsOnlyFounded)
+        && !_host.Store.LogTimes.Any(known => _host.WasRemoved(known.Group));
+
     /// <summary>
-    /// Creates the missing declared groups, if this store is a founder. If other stores must answer first, a job
-    /// continues. Throws a <see cref="RaftException"/> if the first group is impossible.
+    /// Creates the declared groups that no store has. If other stores must answer first, a job continues. Throws a
+    /// <see cref="RaftException"/> if the first group is impossible.
     /// </summary>
     public async Task StartAsync(CancellationToken cancellation)
     {
-        var founders = OptionRules.FoundersOf(options).ToArray();
-        List<GroupId> missing = founders.Contains(options.Store) ? [.. host.FindMissing()] : [];
-        if (founders.Except([options.Store, .. options.Stores.Keys]).FirstOrDefault() is > 0 and var unknown)
+        IsFirstStart = IsNewFounder;
+        List<GroupId> missing = [.. _host.FindMissing().Where(group => !_host.WasRemoved(group))];
+        var doubt = await TryCreateAsync(missing, cancellation).ConfigureAwait(false);
+
+        // Other stores need a moment to connect, which is not worth a warning.
+        Report(IsFirstStart ? doubt : null);
+        if (missing.Count > 0)
         {
-            missing.ForEach(group => Skip(group, $"Founders names store {unknown}, which is not in Stores"));
-        }
-        else if (!await TryCreateAsync(missing, founders, cancellation).ConfigureAwait(false))
-        {
-            _ = host.Jobs.Start(new StoreJob("create the groups", async stopping =>
+            _ = _host.Jobs.Start(new StoreJob("create the groups", async stopping =>
             {
-                do
+                while (missing.Count > 0)
                 {
-                    await Task.Delay(options.ElectionTimeout, host.Time, stopping).ConfigureAwait(false);
+                    await Task.Delay(_options.ElectionTimeout, _host.Time, stopping).ConfigureAwait(false);
+                    Report(await TryCreateAsync(missing, stopping).ConfigureAwait(false));
                 }
-                while (!await TryCreateAsync(missing, founders, stopping).ConfigureAwait(false));
             }));
         }
     }
 
-    /// <summary>Creates a group with a voter on each of these stores. Does nothing if this store has it.</summary>
-    public async Task CreateAsync(GroupId group, ulong[] voters, CancellationToken cancellation)
+    // Removes the groups that need nothing more from the list, and returns why the next one must wait.
+    private async Task<string?> TryCreateAsync(List<GroupId> missing, CancellationToken cancellation)
     {
-        // The key-value store replaces its own groups after a recovery.
-        var generation = host.Find(group)?.IsOfApplication == true ? host.Store.RecoveryGeneration : 0;
-        if ((voters.Length == 1 || generation > 0) && voters.Contains(options.Store)
-            && !host.Store.Groups.TryGet(group, out _) && !host.WasRemoved(group))
+        missing.RemoveAll(group => _host.ReplicaOf(group) is not null);
+        _mayUseFounders = missing.Count > 0 && IsNewFounder;
+
+        // A store that waits to be added cannot tell which groups the cluster has.
+        if (!_mayUseFounders && !_host.Statuses.Any())
         {
-            await RequireNewAsync(group, voters, cancellation).ConfigureAwait(false);
+            return null;
         }
 
-        await host.Store.Groups.CreateAsync(group, StoreHost.VotersOn(voters, generation), cancellation)
-            .ConfigureAwait(false);
-    }
-
-    private async Task<bool> TryCreateAsync(List<GroupId> missing, ulong[] founders, CancellationToken cancellation)
-    {
         for (; missing is [var group, ..]; missing.RemoveAt(0))
         {
             try
             {
-                await CreateAsync(group, founders, cancellation).ConfigureAwait(false);
+                await (_mayUseFounders ? CreateFirstAsync(group, cancellation) : CreateLaterAsync(group, cancellation))
+                    .ConfigureAwait(false);
             }
             catch (RaftException doubt) when (doubt.Code == RaftErrorCode.Unavailable)
             {
-                if (!string.Equals(Obstacle, doubt.Message, StringComparison.Ordinal))
-                {
-                    host.Events.OnRemark(Obstacle = doubt.Message);
-                }
-
-                return false;
+                return doubt.Message;
             }
             catch (RaftException refusal) when (refusal.Code == RaftErrorCode.InvalidChange
-                && (host.Groups.List().Count > 0 || host.WasRemoved(group) || founders.Length == 1
-                    || host.Store.RecoveryGeneration > 0))
+                && (_host.Statuses.Any() || _founders.Length == 1 || _host.Store.RecoveryGeneration > 0))
             {
-                // The store was removed from the group, for example. Then it waits until a change adds it again.
-                Skip(group, refusal.Message);
+                // Another store has the group, for example. Then this one waits until a change adds it.
+                _host.Events.OnRemark($"group {group} is not created on this store: {refusal.Message}");
             }
         }
 
-        Obstacle = null;
-        return true;
+        _mayUseFounders = false;
+        return null;
     }
 
-    private void Skip(GroupId group, string reason) =>
-        host.Events.OnRemark($"group {group} is not created on this store: {reason}");
-
-    private async Task RequireNewAsync(GroupId group, ulong[] voters, CancellationToken cancellation)
+    private async Task CreateFirstAsync(GroupId group, CancellationToken cancellation)
     {
-        var own = host.Groups.List();
-        var members = own.SelectMany(one => one.Status.Configuration.Members.ToArray())
-            .Select(member => member.Store.Value).Union(voters).ToHashSet();
-        ulong[] others = [.. members.Union(Listed.Select(peer => peer.Store.Value)).Except([options.Store]).Order()];
-
-        // A store with groups is intact or is being readmitted. It creates the group of a tenant without a delay, but
-        // a restart must not create the declared groups that it still lacks.
-        var probes = own.Count == 0 || host.Find(group)?.IsDynamic == false;
-        var haveGroups = await Task.WhenAll(
-            others.Select(store => probes ? MayHaveGroupsAsync(store, cancellation) : Task.FromResult<bool?>(null)))
-            .ConfigureAwait(false);
-        var answers = await AskAsync(group, others, [.. others.Where((_, i) => haveGroups[i] == true)], cancellation)
-            .ConfigureAwait(false);
-
-        // Other founders may have created the group a moment ago. It then has this store as a voter.
-        var owner = others.FirstOrDefault(store => answers.GetValueOrDefault(store) is { } found
-            && (voters.Length == 1 || !found.Contains(options.Store)));
-        if (owner != 0 && !host.Groups.TryGet(group, out _))
+        var listed = _summaries.Listed.Select(peer => peer.Store.Value).Append(_options.Store);
+        if (_founders.Except(listed).FirstOrDefault() is > 0 and var unknown)
         {
-            throw new RaftException(
-                RaftErrorCode.InvalidChange,
+            _host.Events.OnRemark(
+                $"group {group} is not created on this store: Founders names store {unknown}, which is not in Stores");
+            return;
+        }
+
+        await _own.CheckAsync(group, _founders, cancellation).ConfigureAwait(false);
+        await GroupClaims.RecordAsync(_host, group, _founders, cancellation).ConfigureAwait(false);
+    }
+
+    private async Task CreateLaterAsync(GroupId group, CancellationToken cancellation)
+    {
+        // Each store that serves has every declared group. So a store that is only listed cannot have this one, unless
+        // it is the first.
+        var survey = await _summaries.SurveyAsync(cancellation).ConfigureAwait(false);
+        var first = survey.FirstDeclared;
+        var required = first.Value == 0 ? survey.All : survey.Members;
+        await new FoundingAttempt(_host, group, required, isNamedVoter: false).RunAsync(FindVotersAsync, cancellation)
+            .ConfigureAwait(false);
+
+        async Task<ulong[]> FindVotersAsync()
+        {
+            if (first.Value == 0)
+            {
+                return required;
+            }
+
+            var newest = await _host.Replicas.FindNewestAsync(required, first, cancellation).ConfigureAwait(false);
+            return newest is { Voters.Count: > 0 } ? [.. newest.Voters.Distinct().Order()] : throw new RaftException(
+                RaftErrorCode.Unavailable,
                 RequestOutcome.NotApplied,
-                $"store {owner} already has group {group}. Add or readmit store {options.Store} to it");
-        }
-
-        foreach (var (store, hasGroups) in others.Zip(haveGroups).Where(one => !answers.ContainsKey(one.First)))
-        {
-            if (hasGroups ?? (voters.Length > 1 ? members.Contains(store) : probes))
-            {
-                throw new RaftException(
-                    RaftErrorCode.Unavailable,
-                    RequestOutcome.NotApplied,
-                    $"group {group} is not created yet, because store {store} may have it. " + (hasGroups is null
-                        ? "Start that store, or remove it from Stores and from all groups"
-                        : $"If store {options.Store} has lost its disk, readmit it to each group"));
-            }
+                $"group {group} is not created yet, because no store tells the voters of group {first}");
         }
     }
 
-    // After a start, the connections need a moment.
-    private async Task<Dictionary<ulong, IReadOnlyList<ulong>?>> AskAsync(
-        GroupId group, ulong[] stores, ulong[] awaited, CancellationToken cancellation)
+    private void Report(string? obstacle)
     {
-        var begun = host.Time.GetTimestamp();
-        while (true)
+        if (obstacle is not null && !string.Equals(Obstacle, obstacle, StringComparison.Ordinal))
         {
-            var answers = await host.Replicas.FindVotersAsync(stores, group, cancellation).ConfigureAwait(false);
-            if (awaited.All(answers.ContainsKey) || host.Time.GetElapsedTime(begun) > _connectionLimit)
-            {
-                return answers;
-            }
-
-            await Task.Delay(_connectionLimit / 100, host.Time, cancellation).ConfigureAwait(false);
-        }
-    }
-
-    // Returns null for a silent store. A store answers this even if it refuses the connections of this one.
-    private async Task<bool?> MayHaveGroupsAsync(ulong store, CancellationToken cancellation)
-    {
-        if (host.Transport?.IsConnected(new StoreId(store)) == true)
-        {
-            return true;
+            _host.Events.OnRemark(obstacle);
         }
 
-        var peer = Listed.FirstOrDefault(one => one.Store.Value == store);
-        return peer != default && host.Transport is { } network
-            && await network.AskMembersAsync(peer).WaitAsync(cancellation).ConfigureAwait(false) is { } answer
-            ? answer.ClusterId == host.Store.Identity.ClusterId && answer.Contacts.Count > 0
-            : null;
+        Obstacle = obstacle;
     }
 }

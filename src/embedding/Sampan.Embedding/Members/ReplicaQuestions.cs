@@ -15,9 +15,6 @@ internal sealed class ReplicaQuestions(LocalStore host, StoreQuestions questions
 {
     private const int SuspectsMax = 16;
 
-    // A silent member must not use up the time limit of the caller.
-    private static readonly TimeSpan _timeLimit = TimeSpan.FromSeconds(2);
-
     private readonly ulong _self = host.Self.Value;
     private readonly ConcurrentDictionary<StoreId, (long Bytes, long Timestamp)> _received = new();
 
@@ -26,6 +23,9 @@ internal sealed class ReplicaQuestions(LocalStore host, StoreQuestions questions
 
     // The revision of the groups at which no replica was suspected to be removed. One job uses it.
     private long? _unsuspectedRevision;
+
+    /// <summary>The time for one answer. A silent member must not use up the time limit of the caller.</summary>
+    public static TimeSpan TimeLimit => TimeSpan.FromSeconds(2);
 
     /// <summary>Whether a dynamic group of the application was deleted on all stores since this one started.</summary>
     public bool WasDeleted(GroupId group) => _deleted.ContainsKey(group);
@@ -76,13 +76,20 @@ internal sealed class ReplicaQuestions(LocalStore host, StoreQuestions questions
         return replicas.ToDictionary(one => one.Key, one => one.Value.Stores.Count > 0 ? one.Value.Voters : null);
     }
 
-    /// <summary>Whether another store runs a version of the application that does not declare a group.</summary>
-    public async Task<bool> IsUndeclaredAsync(GroupId group, TimeSpan timeLimit, CancellationToken cancellation)
+    /// <summary>Returns the replica of a group that has committed most; null if none of these stores has one.</summary>
+    public async Task<ReplicaAnswer?> FindNewestAsync(ulong[] stores, GroupId group, CancellationToken cancellation)
+    {
+        var replicas = await ReadAsync(stores, group, cancellation).ConfigureAwait(false);
+        return replicas.Values.Where(one => one.Stores.Count > 0).MaxBy(one => one.CommitIndex);
+    }
+
+    /// <summary>Returns what the other stores that answer in time have of a group.</summary>
+    public async Task<ReplicaAnswer[]> AskPeersAsync(GroupId group, TimeSpan timeLimit, CancellationToken cancellation)
     {
         var answers = await questions
             .AskAsync(host.Peers, Question.Replica, StoreQuestions.Encode(group.Value), timeLimit, cancellation)
             .ConfigureAwait(false);
-        return answers.Values.Select(ReplicaAnswer.TryDecode).Any(answer => answer is { IsDeclared: false });
+        return [.. answers.Values.Select(ReplicaAnswer.TryDecode).OfType<ReplicaAnswer>()];
     }
 
     /// <summary>Deletes all replicas of a group. It begins only when all members have answered.</summary>
@@ -237,5 +244,5 @@ internal sealed class ReplicaQuestions(LocalStore host, StoreQuestions questions
 
     private Task<Dictionary<ulong, byte[]>> AskAsync(
         ulong[] stores, Question question, GroupId group, CancellationToken cancellation) => questions.AskAsync(
-            stores, question, StoreQuestions.Encode(group.Value), _timeLimit, cancellation);
+            stores, question, StoreQuestions.Encode(group.Value), TimeLimit, cancellation);
 }

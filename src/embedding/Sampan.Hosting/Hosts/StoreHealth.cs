@@ -46,7 +46,7 @@ internal sealed class StoreHealth(SampanStore store) : IHealthCheck
         var foreign = all[false].Select(group => $"group {group.Group} waits for a version that declares it");
         string?[] notes =
         [
-            waiting, foreign.FirstOrDefault(),
+            waiting, store.Creation.Obstacle, foreign.FirstOrDefault(),
             stopped.FirstOrDefault().Text ?? store.Guards.Problems.FirstOrDefault().Text,
         ];
         return FindDegradation(groups, [.. working.ExceptBy(added, group => group.Group)], added)

@@ -1,0 +1,144 @@
+using Sampan.Composition;
+using Sampan.Model;
+using Sampan.MultiRaft.Abstractions;
+
+namespace Sampan.Members;
+
+/// <summary>Creates the groups of <c>AddGroups</c> for callers on this store. Any thread.</summary>
+internal sealed class DynamicCreation(StoreHost host, SampanOptions options, StoreSummaries summaries)
+{
+    private const int FinishedMax = 16;
+
+    private readonly OwnCreation _own = new(host, summaries);
+    private readonly RequestRetries _retries = new(options.RequestTimeout, host.Time);
+
+    // Guards the voters that running calls have chosen. The summaries of the stores do not count these groups yet.
+    private readonly Lock _gate = new();
+    private readonly Dictionary<GroupId, ulong[]> _chosen = [];
+
+    // One job uses these: the groups that waited for their first leader at its last step, and their revision.
+    private GroupId[] _waiting = [];
+    private long? _revision;
+
+    /// <summary>Creates a group unless it exists. Throws a <see cref="RaftException"/>.</summary>
+    /// <param name="group">The group.</param>
+    /// <param name="voters">Its stores in ascending order; null for those with the fewest groups.</param>
+    /// <param name="cancellation">Ends the wait, not the creation.</param>
+    public async Task CreateAsync(GroupId group, ulong[]? voters, CancellationToken cancellation)
+    {
+        if (host.StatusOf(group) is { } own && !GroupClaims.IsOnlyFounded(own))
+        {
+            return;
+        }
+
+        if (voters?.Contains(options.Store) == true)
+        {
+            await CreateAsVoterAsync(group, voters, cancellation).ConfigureAwait(false);
+        }
+        else
+        {
+            await RepeatAsync(limit => FoundAsync(group, voters, limit), cancellation).ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>Gives the other first voters their replicas of groups whose creation was interrupted.</summary>
+    public async Task FinishAsync(CancellationToken stopping)
+    {
+        var revision = host.Store.GroupsRevision;
+        if (revision == _revision && _waiting.Length == 0)
+        {
+            return;
+        }
+
+        var waiting = host.Statuses.Where(status => GroupClaims.IsOnlyFounded(status)
+            && host.Find(status.Group) is { IsDynamic: true, IsOfApplication: true }).ToArray();
+        var late = waiting.IntersectBy(_waiting, status => status.Group).ToArray();
+        _waiting = Array.ConvertAll(waiting, status => status.Group);
+        _revision = revision;
+
+        // The health check already reports a group without a leader, and the next step tries again.
+        Task attempts = Task.WhenAll(late.OrderBy(_ => host.NextRandom()).Take(FinishedMax)
+            .Select(status => FoundAsync(status.Group, StoreList.VotersOf(status.Configuration), stopping)));
+        await attempts.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (attempts.Exception?.InnerExceptions.All(failure => failure is RaftException) == false)
+        {
+            await attempts.ConfigureAwait(false);
+        }
+    }
+
+    private async Task CreateAsVoterAsync(GroupId group, ulong[] voters, CancellationToken cancellation)
+    {
+        await _own.CheckAsync(group, voters, cancellation).ConfigureAwait(false);
+        ulong[] listed = [.. voters.Union(summaries.Listed.Select(peer => peer.Store.Value))];
+        var founding = new FoundingAttempt(host, group, listed, isNamedVoter: true);
+        var found = await RepeatAsync(limit => founding.RunAsync(() => Task.FromResult(voters), limit), cancellation)
+            .ConfigureAwait(false);
+        if (found.SequenceEqual(voters))
+        {
+            // The other voters may have elected a leader before this store was asked.
+            await GroupClaims.RecordAsync(host, group, voters, cancellation).ConfigureAwait(false);
+        }
+        else if (!found.Contains(options.Store) && host.ReplicaOf(group) is null)
+        {
+            throw new RaftException(
+                RaftErrorCode.InvalidChange,
+                RequestOutcome.NotApplied,
+                $"group {group} already exists on the stores {string.Join(", ", found)}. Add store {options.Store} to "
+                + "it");
+        }
+    }
+
+    private ValueTask<ulong[]> RepeatAsync(
+        Func<CancellationToken, Task<ulong[]>> attempt, CancellationToken cancellation)
+    {
+        return _retries.SendAsync(attempt, RepeatedRequest.Recognized, TryAsync, cancellation);
+
+        static async ValueTask<ulong[]> TryAsync(Func<CancellationToken, Task<ulong[]>> run, CancellationToken limit)
+        {
+            try
+            {
+                return await run(limit).ConfigureAwait(false);
+            }
+            catch (RaftException open) when (open is { Code: RaftErrorCode.Unavailable, Outcome: RequestOutcome.Unknown })
+            {
+                // With this code, a request is repeated although it may have had an effect.
+                throw new RaftException(RaftErrorCode.ConnectionLost, open.Outcome, open.Message, open);
+            }
+        }
+    }
+
+    private async Task<ulong[]> FoundAsync(GroupId group, ulong[]? voters, CancellationToken cancellation)
+    {
+        var survey = await summaries.SurveyAsync(cancellation).ConfigureAwait(false);
+        try
+        {
+            return await new FoundingAttempt(host, group, [.. survey.All.Union(voters ?? [])], isNamedVoter: false)
+                .RunAsync(() => Task.FromResult(voters ?? Choose(group, survey)), cancellation).ConfigureAwait(false);
+        }
+        finally
+        {
+            lock (_gate)
+            {
+                _chosen.Remove(group);
+            }
+        }
+    }
+
+    private ulong[] Choose(GroupId group, StoreSurvey survey)
+    {
+        lock (_gate)
+        {
+            if (_chosen.TryGetValue(group, out var voters))
+            {
+                return voters;
+            }
+
+            foreach (var store in _chosen.Values.SelectMany(stores => stores))
+            {
+                survey.Expect(store);
+            }
+
+            return _chosen[group] = [.. survey.Rank(group).Take(StoreSurvey.Voters).Order()];
+        }
+    }
+}
