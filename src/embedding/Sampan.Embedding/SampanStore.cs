@@ -285,6 +285,7 @@ public sealed class SampanStore : IAsyncDisposable
 
             Host.Listen();
             Host.Open(Intercept);
+            CopyCheck.Check(Options, _files, Host);
             Guards.Open();
         }
         catch (SocketException exception)
