@@ -11,7 +11,8 @@ namespace Sampan;
 
 /// <summary>
 /// A replicated state: proposes commands and reads. It works on every store of the group, leader or not, and can be
-/// used by any thread. It comes from dependency injection or <see cref="SampanStore.Group{TState}"/>.
+/// used by any thread. Commands and named queries also work on the other stores. It comes from dependency injection or
+/// <see cref="SampanStore.Group{TState}"/>.
 /// </summary>
 /// <remarks>
 /// Requests that find no leader are repeated until <see cref="SampanOptions.RequestTimeout"/>. Failures are
@@ -26,9 +27,19 @@ namespace Sampan;
 public sealed class Group<TState>
     where TState : class, new()
 {
+    private const string ReadNeed = "A read with a function needs a replica. Add a query with Query<T>(name) and pass "
+        + "it to ReadAsync, or read on one of those stores.";
+
+    private const string WatchNeed = "A watch needs a replica. Watch on one of those stores, where Groups<T>.Find "
+        + "returns the group, or repeat a named query.";
+
+    private const string LeadNeed = "Only a voter can lead. Call LeadAsync on each of those stores, where "
+        + "Groups<T>.Find returns the group.";
+
     private readonly GroupId _group;
     private readonly SampanStore _store;
     private readonly LocalChannel _channel;
+    private readonly RoutedChannel _routed;
     private readonly StreamClient<TState> _client;
     private readonly RequestRetries _retries;
     private readonly RequestMeter _meter;
@@ -46,6 +57,7 @@ public sealed class Group<TState>
         _group = shared._group;
         _store = store;
         _channel = shared._channel;
+        _routed = shared._routed;
         _client = shared._client;
         _retries = shared._retries;
         _meter = shared._meter;
@@ -58,7 +70,8 @@ public sealed class Group<TState>
         _store = store;
         _channel = new LocalChannel(group, store.Host) { Guards = store.Guards };
         _retries = new RequestRetries(store.Options.RequestTimeout, store.Time);
-        var stream = new CommandStream(_channel, _retries, store.Host.Completions)
+        _routed = new RoutedChannel(group, store.Host, _channel, store.Routes);
+        var stream = new CommandStream(_routed, _retries, store.Host.Completions)
         {
             HasWaitingCallers = store.Host.HasWaitingCallers,
         };
@@ -75,8 +88,8 @@ public sealed class Group<TState>
 
     /// <summary>
     /// Replicates a command and returns its result. Then it is durable on a majority of the stores and applied on this
-    /// one. It is applied once, also if the leader fails meanwhile. Throws a <see cref="CommandException"/> if the
-    /// command refuses itself.
+    /// one, if this store is a member. It is applied once, also if the leader fails meanwhile. Throws a
+    /// <see cref="CommandException"/> if the command refuses itself.
     /// </summary>
     public ValueTask<TResult> ProposeAsync<TResult>(
         ICommand<TState, TResult> command, CancellationToken cancellation = default) =>
@@ -135,6 +148,27 @@ public sealed class Group<TState>
             static (request, ended) => request.Group.ReadOnceAsync(request.Read, request.Consistency, ended),
             cancellation);
 
+    /// <summary>
+    /// Reads the state with a query that the group declares, after all commands that were completed before. It also
+    /// works on a store without a replica.
+    /// </summary>
+    public ValueTask<TResult> ReadAsync<TResult>(
+        IQuery<TState, TResult> query, CancellationToken cancellation = default) =>
+        ReadAsync(query, ReadConsistency.Linearizable, cancellation);
+
+    /// <summary>
+    /// The same with <see cref="ReadConsistency.Local"/>: this store or any member answers from its own state, which
+    /// may be old.
+    /// </summary>
+    public ValueTask<TResult> ReadAsync<TResult>(
+        IQuery<TState, TResult> query, ReadConsistency consistency, CancellationToken cancellation = default) =>
+        _meter.MeasureAsync(
+            RequestMeter.Read,
+            _group,
+            (_client, Query: query, Consistency: consistency),
+            static (request, ended) => request._client.ReadAsync(request.Query, request.Consistency, ended),
+            cancellation);
+
     /// <inheritdoc cref="SampanStore.SaveAsync(ulong, string, CancellationToken)"/>
     // Otherwise a call with the token `default` would be ambiguous.
     [OverloadResolutionPriority(1)]
@@ -173,8 +207,7 @@ public sealed class Group<TState>
         Func<TState, TValue> read, CancellationToken cancellation = default)
     {
         ArgumentNullException.ThrowIfNull(read);
-        return StateWatch<TState, TValue>.RunAsync(
-            _channel, _retries, _store.Options.RequestTimeout, read, cancellation);
+        return WatchStateAsync(read, cancellation);
     }
 
     /// <summary>
@@ -187,9 +220,20 @@ public sealed class Group<TState>
     /// the work after another leader was elected. Pass <see cref="LeaderTerm.Token"/> to every other service that the
     /// work changes, which refuses smaller tokens.
     /// </remarks>
-    public Task LeadAsync(Func<LeaderTerm, Task> work, CancellationToken stopping) =>
-        LeaderWork.RunAsync(
-            _channel, _retries, LeaderWork.Repeated(term => _term.RunAsync(work, term), _group, _store.Host), stopping);
+    public async Task LeadAsync(Func<LeaderTerm, Task> work, CancellationToken stopping)
+    {
+        try
+        {
+            await _routed.RequireReplicaAsync(LeadNeed, stopping).ConfigureAwait(false);
+        }
+        catch (OperationCanceledException) when (stopping.IsCancellationRequested)
+        {
+            return;
+        }
+
+        var repeated = LeaderWork.Repeated(term => _term.RunAsync(work, term), _group, _store.Host);
+        await LeaderWork.RunAsync(_channel, _retries, repeated, stopping).ConfigureAwait(false);
+    }
 
     /// <summary>
     /// Transfers the leadership to another store, and returns when that store leads. Throws a
@@ -227,6 +271,18 @@ public sealed class Group<TState>
     /// <summary>Removes the member on a store, which can stop afterwards.</summary>
     public Task RemoveMemberAsync(ulong store, CancellationToken cancellation = default) =>
         ChangeAsync(MembershipChange.Remove(new StoreId(store)), cancellation);
+
+    private async IAsyncEnumerable<TValue> WatchStateAsync<TValue>(
+        Func<TState, TValue> read, [EnumeratorCancellation] CancellationToken cancellation)
+    {
+        await _routed.RequireReplicaAsync(WatchNeed, cancellation).ConfigureAwait(false);
+        var patience = _store.Options.RequestTimeout;
+        await foreach (var value in StateWatch<TState, TValue>
+            .RunAsync(_channel, _retries, patience, read, cancellation).ConfigureAwait(false))
+        {
+            yield return value;
+        }
+    }
 
     private ValueTask<TResult> SendAsync<TResult>(
         ICommand<TState, TResult> command, CommandId? id, ulong? term, CancellationToken cancellation) =>
@@ -267,6 +323,11 @@ public sealed class Group<TState>
             {
                 try
                 {
+                    if (!_routed.IsLocal)
+                    {
+                        await _routed.CheckReplicaAsync(ReadNeed, attempts.Token).ConfigureAwait(false);
+                    }
+
                     if (consistency != ReadConsistency.Local && !_client.Stream.IsSettled)
                     {
                         await _client.Stream.SettleAsync(attempts.Token).ConfigureAwait(false);

@@ -23,7 +23,7 @@ public sealed class GroupBuilder<TState>
         return this;
     }
 
-    /// <summary>Adds a query, which clients without a store can send.</summary>
+    /// <summary>Adds a query, which clients and stores without a replica can send.</summary>
     public GroupBuilder<TState> Query<TQuery>(string name)
         where TQuery : IStateQuery<TState>
     {

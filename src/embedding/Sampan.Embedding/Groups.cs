@@ -20,6 +20,15 @@ public sealed class Groups<TState>
         _range = range;
     }
 
+    /// <summary>
+    /// Returns a group, on whichever stores it is. It creates nothing, so requests time out if no store has the group.
+    /// </summary>
+    public Group<TState> Get(ulong group)
+    {
+        Check(group);
+        return _store.Group<TState>(group);
+    }
+
     /// <summary>Returns a group if this store has a replica of it; otherwise null.</summary>
     public Group<TState>? Find(ulong group)
     {

@@ -68,6 +68,9 @@ public sealed class SampanGroups
     /// <summary>Protects the states of the application. The store sets it before it creates a state machine.</summary>
     internal StateGuards? Guards { get; set; }
 
+    /// <summary>Finds the groups of the application on other stores; null if this is no embedded store.</summary>
+    internal GroupRoutes? Routes { get; set; }
+
     /// <summary>All entries, by ascending group.</summary>
     internal IEnumerable<GroupRange> Ranges => _ranges.Values;
 

@@ -51,6 +51,10 @@ public sealed class SampanStore : IAsyncDisposable
         });
         Guards = groups.Guards = new StateGuards(
             Host, options, environment, _log, () => [.. groups.Ranges.SelectMany(range => range.GuardedTypes)]);
+        Routes = groups.Routes = new GroupRoutes(Host, options.RequestTimeout);
+        var forwarded = new ForwardedWork(Host, Guards, options.RequestTimeout);
+        Host.Questions.AnswerLater(
+            Health.Question.Request, reader => forwarded.AnswerAsync(ForwardedRequest.TryRead(reader)));
         Presence = new GroupPresence(Host, options);
         Summaries = new StoreSummaries(Host, options);
         Creation = new GroupCreation(Host, options, Summaries);
@@ -120,6 +124,9 @@ public sealed class SampanStore : IAsyncDisposable
     /// <summary>The parts of the store.</summary>
     internal StoreHost Host { get; }
 
+    /// <summary>Reaches the groups that this store is no member of.</summary>
+    internal GroupRoutes Routes { get; }
+
     /// <summary>Asks all stores about their groups.</summary>
     internal StoreSummaries Summaries { get; }
 
@@ -160,7 +167,10 @@ public sealed class SampanStore : IAsyncDisposable
                 + "it with AddGroup, or name the group's number.");
     }
 
-    /// <summary>Returns a group. It can be used before this store has a replica of it; requests then wait.</summary>
+    /// <summary>
+    /// Returns a group. If this store is no member, commands and queries go to a store that is. If no store has the
+    /// group yet, requests wait.
+    /// </summary>
     public Group<TState> Group<TState>(ulong group)
         where TState : class, new() => (Group<TState>)_handles.GetOrAdd(
             group,

@@ -47,6 +47,9 @@ internal sealed class GroupRequests(
     /// </summary>
     public Func<ulong, CancellationToken, Task<int>>? ReadmitAsync { get; init; }
 
+    /// <summary>Returns the store to which this one forwards the requests for a group; 0 if it does not.</summary>
+    public Func<GroupId, StoreId> FindMember { get; init; } = _ => default;
+
     /// <summary>Proposes a command once.</summary>
     public async Task<ProposeResponse> ProposeAsync(ProposeRequest request, CancellationToken cancellation)
     {
@@ -307,10 +310,16 @@ internal sealed class GroupRequests(
 
     private IRaftGroup Find(ulong group) => new LocalChannel(new GroupId(group), host).Group;
 
-    private StoreId LeaderOf(GroupId group) =>
-        host.StatusOf(group) is { } status && status.Configuration.TryGetMember(status.Leader, out var leader)
-            ? leader.Store
-            : default;
+    // A client that also has the address of a member goes there, and that member names the real leader.
+    private StoreId LeaderOf(GroupId group)
+    {
+        if (host.StatusOf(group) is not { } status)
+        {
+            return FindMember(group);
+        }
+
+        return status.Configuration.TryGetMember(status.Leader, out var leader) ? leader.Store : default;
+    }
 
     // In a group without typed commands, the caller could propose bytes that stop it.
     private void Check(GroupId group, ByteString request, bool isCommand, bool isLocal)

@@ -28,7 +28,7 @@ internal sealed class LocalChannel(GroupId group, StoreHost host) : IGroupChanne
                 ? "The store has not started."
                 : host.ExplainMissing(group)
                     ?? $"Group {group} has no replica on this store. The group was deleted or has not been created, or "
-                    + "this store is not a member.")
+                    + "this store is not a member, and can then send only commands and named queries.")
         {
             // A remote caller can find the group on another store, if only this one has left it.
             IsFinal = host.Replicas.WasDeleted(group) || (Guards is not null && !IsRemote && host.IsOpen

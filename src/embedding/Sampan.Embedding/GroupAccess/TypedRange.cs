@@ -28,9 +28,16 @@ internal sealed class TypedRange<TState>(
     public Func<GroupId, StoreHost, IGroupChannel>? OpenChannel { get; init; }
 
     /// <inheritdoc/>
-    public override IGroupChannel ChannelTo(GroupId group, StoreHost host) =>
-        OpenChannel?.Invoke(group, host)
-            ?? new LocalChannel(group, host) { Guards = application?.Guards, IsRemote = true };
+    public override IGroupChannel ChannelTo(GroupId group, StoreHost host)
+    {
+        if (OpenChannel is { } open)
+        {
+            return open(group, host);
+        }
+
+        var local = new LocalChannel(group, host) { Guards = application?.Guards, IsRemote = true };
+        return application?.Routes is { } routes ? new RoutedChannel(group, host, local, routes) : local;
+    }
 
     /// <inheritdoc/>
     public override bool HasDurableState => CommandSet<TState>.IsDurable;

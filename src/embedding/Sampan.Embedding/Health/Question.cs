@@ -76,6 +76,9 @@ internal enum Question : byte
     /// <summary>The receiver's last hash of a region differs from the majority's, so its keys are damaged.</summary>
     Outvoted = 44,
 
+    /// <summary>The receiver executes commands or a query for a store without a replica of the group.</summary>
+    Request = 45,
+
     /// <summary>The receiver sends its metrics, health or problems, for the console of the sender.</summary>
     Page = 50,
 }

@@ -17,6 +17,7 @@ internal sealed class GroupService(SampanStore store) : Groups.GroupsBase
     {
         KeepStateAsync = store.KeepStateAsync,
         ReadmitAsync = store.ReadmitAsync,
+        FindMember = store.Routes.FirstOf,
     };
 
     /// <summary>Adds the methods. gRPC calls this.</summary>
