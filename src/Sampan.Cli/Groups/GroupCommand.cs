@@ -2,10 +2,8 @@ using System.CommandLine;
 using System.Globalization;
 using Sampan.Cli.Commands;
 using Sampan.Cli.KeyValues;
-using Sampan.Io;
 using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
-using Sampan.Storage.Backups;
 using Command = System.CommandLine.Command;
 
 namespace Sampan.Cli.Groups;
@@ -37,6 +35,7 @@ internal static class GroupCommand
               sampan group 1 add 4 --address 10.0.0.4:7001 --endpoints 10.0.0.1:8080
               sampan group 1 transfer 3 --endpoints 10.0.0.1:8080
               sampan group 1 save counter.backup --endpoints 10.0.0.1:8080
+              sampan group drain 3 --endpoints 10.0.0.1:8080
             """)
         {
             target.Group,
@@ -66,7 +65,6 @@ internal static class GroupCommand
             KeepState(target),
             Priority(target),
             Snapshot(target),
-            Save(target),
         };
         target.Connection.AddTo(command);
         foreach (var one in command.Subcommands)
@@ -74,6 +72,8 @@ internal static class GroupCommand
             one.Validators.Add(target.Check);
         }
 
+        command.Add(new GroupSaveCommand(target).Create());
+        command.Add(GroupDrainCommand.Create(target));
         command.Add(GroupReadmitCommand.Create(target));
         command.Add(new GroupRestoreCommand().Create(target.Group));
         return command;
@@ -243,57 +243,6 @@ internal static class GroupCommand
             target,
             parsed,
             async group => $"Store {await group.TakeSnapshotAsync(cancellation)} has taken a snapshot"));
-        return command;
-    }
-
-    private static Command Save(GroupTarget target)
-    {
-        var file = new Argument<string>("FILE")
-        {
-            Description = "The file to write. An existing file is replaced only after the new one is complete.",
-        };
-        var local = new LocalOption();
-        var command = new Command("save", "Backs up the group to a file. Does not block writes.")
-        {
-            file, local,
-        };
-        command.SetAction((parsed, cancellation) => RunAsync(
-            target,
-            parsed,
-            async group =>
-            {
-                var path = Path.GetFullPath(parsed.GetValue(file) ?? string.Empty);
-                var number = new GroupId(parsed.GetValue(target.Group));
-                DateTime last;
-                try
-                {
-                    using var backup = new NewBackup(new OsFileSystem(), path);
-                    await foreach (var part in group.ReadBackupAsync(local.Of(parsed), cancellation))
-                    {
-                        backup.Write(part.Span);
-                    }
-
-                    last = backup.Complete(number);
-                }
-                catch (FileSystemException exception)
-                {
-                    return await FailAsync(exception.Message);
-                }
-                catch (StorageDamagedException exception)
-                {
-                    return await FailAsync(exception.Message);
-                }
-
-                // A store that lags has no newer entries.
-                await Running.WriteLineAsync(
-                    parsed.InvocationConfiguration.Output,
-                    string.Create(
-                        CultureInfo.InvariantCulture, $"Saved {path}: group {number} until its entry of {last:u}."));
-                return 0;
-
-                Task<int> FailAsync(string reason) =>
-                    Running.FailAsync(parsed.InvocationConfiguration, $"{reason.TrimEnd('.')}.");
-            }));
         return command;
     }
 

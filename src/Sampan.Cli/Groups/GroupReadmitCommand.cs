@@ -27,17 +27,7 @@ internal static class GroupReadmitCommand
             store,
         };
         command.OptionalArgument = target.Group;
-        command.Validators.Add(parsed =>
-        {
-            if (parsed.GetResult(target.Group) is { Tokens: [var group, ..] })
-            {
-                parsed.AddError($"GROUP is '{group.Value}', but readmit covers all groups. Omit it, or use replace.");
-            }
-            else if (!target.Connection.HasEndpoints(parsed))
-            {
-                parsed.AddError("--endpoints is missing; name another store, as in --endpoints 10.0.0.1:8080.");
-            }
-        });
+        command.Validators.Add(parsed => target.CheckAll(parsed, "replace"));
         command.SetAction((parsed, cancellation) => RunAsync(target, parsed, parsed.GetValue(store), cancellation));
         return command;
     }

@@ -17,7 +17,7 @@ internal sealed class GroupRestoreCommand
 
     private readonly Argument<string[]> _files = new("FILE")
     {
-        Description = "The backup files, one for each group and one for the key-value store.",
+        Description = "The backups: a file for each group or a directory of them, and one for the key-value store.",
         Arity = ArgumentArity.OneOrMore,
     };
 
@@ -130,6 +130,7 @@ internal sealed class GroupRestoreCommand
     private static RestoredStore Restore(StoreRestore restore)
     {
         var files = new OsFileSystem();
+        restore = restore with { Paths = [.. restore.Paths.SelectMany(path => FilesAt(files, path))] };
         string[] archives = [.. restore.Paths.Where(path => BackupArchive.IsOne(files, path))];
         if (archives is not [var keys, .. var further])
         {
@@ -153,6 +154,20 @@ internal sealed class GroupRestoreCommand
         string[] others = [.. restore.Paths.Where(path => !string.Equals(path, keys, StringComparison.Ordinal))];
         return (restore with { Paths = others, KeyValues = ([.. groups.Plan([])], backup.Hash) })
             .Run(new() { Files = files });
+    }
+
+    private static string[] FilesAt(OsFileSystem files, string path)
+    {
+        if (!files.DirectoryExists(path))
+        {
+            return [path];
+        }
+
+        var names = files.List(path).Where(name => name.EndsWith(GroupSaveCommand.Extension, StringComparison.Ordinal));
+        string[] paths = [.. names.Select(name => Path.Combine(path, name))];
+        return paths.Length > 0
+            ? paths
+            : throw new SampanException($"{path} is a directory without {GroupSaveCommand.Extension} files");
     }
 
     private static string Describe(IReadOnlyList<GroupId> all)

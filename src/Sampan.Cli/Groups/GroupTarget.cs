@@ -38,6 +38,35 @@ internal sealed class GroupTarget
         }
     }
 
+    /// <summary>The same for a command that covers all groups, and so takes none.</summary>
+    /// <param name="command">The command.</param>
+    /// <param name="single">The command that does the same for one group.</param>
+    public void CheckAll(CommandResult command, string single)
+    {
+        if (command.GetResult(Group) is { Tokens: [var group, ..] })
+        {
+            command.AddError(
+                $"GROUP is '{group.Value}', but {command.Command.Name} covers all groups. Omit it, or use {single}.");
+        }
+        else
+        {
+            CheckOneOrAll(command);
+        }
+    }
+
+    /// <summary>The same for a command that covers all groups unless it names one.</summary>
+    public void CheckOneOrAll(CommandResult command)
+    {
+        if (command.GetResult(Group) is { Tokens.Count: > 0 })
+        {
+            Check(command);
+        }
+        else if (!Connection.HasEndpoints(command))
+        {
+            command.AddError("--endpoints is missing; name a store, as in --endpoints 10.0.0.1:8080.");
+        }
+    }
+
     private static string ComplaintOf(Token group) =>
         $"GROUP is '{group.Value}'; it must be a number above 0, or placement.";
 

@@ -62,7 +62,7 @@ public sealed class Groups<TState>
         if (stores is [] or [0, ..] or { Length: > Configuration.MembersMax })
         {
             throw new ArgumentException(
-                $"The voters are [{string.Join(", ", stores)}]; name 1 to {Configuration.MembersMax} store IDs above 0.",
+                $"The voters are [{string.Join(", ", stores)}]; name 1 to {Configuration.MembersMax} IDs above 0.",
                 nameof(voters));
         }
 

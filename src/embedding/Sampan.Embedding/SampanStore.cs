@@ -27,6 +27,7 @@ public sealed class SampanStore : IAsyncDisposable
     private readonly SampanGroups _groups;
     private readonly StoreEvents _events;
     private readonly Log _log;
+    private readonly StoreDrain _drain;
     private readonly Meter _instruments = new("Sampan");
     private readonly ConcurrentDictionary<ulong, object> _handles = new();
     private bool _hasStarted;
@@ -56,7 +57,8 @@ public sealed class SampanStore : IAsyncDisposable
         Host.Questions.AnswerLater(
             Health.Question.Request, reader => forwarded.AnswerAsync(ForwardedRequest.TryRead(reader)));
         Presence = new GroupPresence(Host, options);
-        Summaries = new StoreSummaries(Host, options);
+        Summaries = new StoreSummaries(Host, options, _files);
+        _drain = new StoreDrain(Host, options, Summaries, Presence);
         Creation = new GroupCreation(Host, options, Summaries);
         Tenants = new DynamicCreation(Host, options, Summaries);
         StoreInstruments.Add(_instruments, this, _events);
@@ -236,6 +238,16 @@ public sealed class SampanStore : IAsyncDisposable
         new RequestRetries(Options.RequestTimeout, Time),
         cancellation);
 
+    /// <summary>
+    /// Moves all groups off a store, which may be down, and returns their number. Call it on any store. After a
+    /// <see cref="RaftException"/>, some groups remain; call it again when the cause is corrected.
+    /// </summary>
+    /// <param name="store">The store to empty.</param>
+    /// <param name="to">The store that gets the groups; 0 for the stores with the fewest groups.</param>
+    /// <param name="cancellation">Ends the call, but not the changes that have begun.</param>
+    public Task<int> DrainAsync(ulong store, ulong to = 0, CancellationToken cancellation = default) =>
+        _drain.RunAsync(store, to, cancellation);
+
     /// <summary>Describes the store, its groups and its connections, as text for an operator.</summary>
     public string Describe() => StoreDescription.Of(this);
 
@@ -296,6 +308,7 @@ public sealed class SampanStore : IAsyncDisposable
             Host.Listen();
             Host.Open(Intercept);
             CopyCheck.Check(Options, _files, Host);
+            Summaries.Mark.Open();
             Guards.Open();
         }
         catch (SocketException exception)

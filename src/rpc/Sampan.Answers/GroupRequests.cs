@@ -47,6 +47,9 @@ internal sealed class GroupRequests(
     /// </summary>
     public Func<ulong, CancellationToken, Task<int>>? ReadmitAsync { get; init; }
 
+    /// <summary>Moves all groups off a store, to another one or to any; null if the stores are not embedded.</summary>
+    public Func<ulong, ulong, CancellationToken, Task<int>>? DrainAsync { get; init; }
+
     /// <summary>Returns the store to which this one forwards the requests for a group; 0 if it does not.</summary>
     public Func<GroupId, StoreId> FindMember { get; init; } = _ => default;
 
@@ -186,6 +189,15 @@ internal sealed class GroupRequests(
                 RequestOutcome.NotApplied,
                 "Only embedded stores are readmitted. For a member, use `sampan member replace`.");
             return new() { Groups = (uint)await readmit(request.ReadmittedStore, cancellation).ConfigureAwait(false) };
+        }
+
+        if (request.Drain is { } drained)
+        {
+            var drain = DrainAsync ?? throw new RaftException(
+                RaftErrorCode.InvalidRequest,
+                RequestOutcome.NotApplied,
+                "Only embedded stores have groups to move. For a member, use `sampan member drain`.");
+            return new() { Groups = (uint)await drain(drained.Store, drained.To, cancellation).ConfigureAwait(false) };
         }
 
         var group = Find(request.Group);

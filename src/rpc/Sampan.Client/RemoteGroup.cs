@@ -83,6 +83,20 @@ public sealed class RemoteGroup
     internal async Task<uint> ReadmitAsync(ulong store, CancellationToken cancellation) =>
         (await _channel.ChangeAsync(new() { ReadmittedStore = store }, cancellation).ConfigureAwait(false)).Groups;
 
+    /// <summary>Moves all groups off a store, and returns their number.</summary>
+    internal async Task<uint> DrainAsync(ulong store, ulong to, CancellationToken cancellation)
+    {
+        var request = new ChangeRequest { Drain = new() { Store = store, To = to } };
+        return (await _channel.ChangeAsync(request, cancellation).ConfigureAwait(false)).Groups;
+    }
+
+    /// <summary>Lists the groups of an application on all its stores.</summary>
+    internal async Task<GroupListing> ListAsync(CancellationToken cancellation)
+    {
+        var listed = await _channel.ListAsync(cancellation).ConfigureAwait(false);
+        return new GroupListing([.. listed.Groups], [.. listed.SilentStores], listed.HasKeyValues);
+    }
+
     /// <summary>For group 0, reads the file of <c>sampan backup</c>, with or without all messages.</summary>
     internal IAsyncEnumerable<ReadOnlyMemory<byte>> ReadClusterAsync(
         bool hasMessages, CancellationToken cancellation) =>

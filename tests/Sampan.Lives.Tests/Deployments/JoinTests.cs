@@ -150,17 +150,16 @@ public sealed class JoinTests(Simulator simulator)
         var admin = new Operator(world, application);
         admin.Found(members: 3);
         admin.Grow();
-        var (grown, founders) = (application.Members[3], application.Members[..3]);
+        var grown = application.Members[3];
         foreach (var member in application.Members.AsEnumerable().Reverse())
         {
             member.Stop(isOrderly: true);
             member.Start(application.SettingsOf(member), application.Version + 1);
             world.Repeat("become ready", member.FindUnreadiness);
-            Assert.Equal(member == founders[0], grown.FindUnreadiness() is not null);
+            Assert.Null(grown.FindUnreadiness());
         }
 
-        world.Repeat("add", () => founders[0].Call(store => store.Group<Journal>(2).AddMemberAsync(grown.Id)));
-        world.Repeat("become ready", grown.FindUnreadiness);
+        world.Repeat("read", () => grown.Call(store => store.Group<Journal>(2).ReadAsync(_ => 0).AsTask()));
     });
 
     private static ShopCluster Found(World world, int stores, bool isOnDisk, Release? release = null)

@@ -1,5 +1,6 @@
 using Sampan.Lives.Tests.Embedded;
 using Sampan.Lives.Tests.Machines;
+using Sampan.Members;
 using Sampan.Model;
 using Sampan.Simulation.Network;
 
@@ -98,8 +99,8 @@ internal sealed class Fleet
         _world.Pass(TimeSpan.FromSeconds(3));
         var holders = Holders(group);
         Assert.Equal(3, holders.Length);
-        Assert.All(holders, id => Assert.Equal(
-            holders, Sampan.Members.StoreList.VotersOf(this[id].Running!.Group<Journal>(group).Raft.Status.Configuration)));
+        var known = holders.Select(id => this[id].Running!.Group<Journal>(group).Raft.Status.Configuration);
+        Assert.All(known, members => Assert.Equal(holders, StoreList.VotersOf(members)));
         var first = Append(holders[0], group);
         Assert.Equal([first + 1, first + 2], holders[1..].Select(id => Append(id, group)));
     }

@@ -126,7 +126,8 @@ public sealed class ForwardingTests(Simulator simulator)
             Assert.Equal(RaftErrorCode.UnknownCommand, (await Assert.ThrowsAsync<RaftException>(() => calls[2])).Code);
             Assert.Equal(await calls[1] + 1, await calls[3]);
 
-            var bug = await Assert.ThrowsAsync<RaftException>(() => group.ProposeAsync(new Journal.Append(-1)).AsTask());
+            var bug = await Assert.ThrowsAsync<RaftException>(
+                () => group.ProposeAsync(new Journal.Append(-1)).AsTask());
             Assert.Equal(RaftErrorCode.Poisoned, bug.Code);
         });
     });

@@ -24,6 +24,7 @@ public sealed class LaterGroupTests(Simulator simulator)
         }
 
         fleet.Restart(2);
+        fleet.Append(3, group: 1);
         for (var i = 0; i < 100; i++)
         {
             Assert.Null(fleet[3].FindProblem());

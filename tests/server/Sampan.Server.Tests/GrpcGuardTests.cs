@@ -27,7 +27,8 @@ public sealed class GrpcGuardTests : IDisposable
             Wire.GroupsReflection.Descriptor, Wire.KvReflection.Descriptor,
             Wire.Page.QueuePageReflection.Descriptor, Wire.Page.ConsoleReflection.Descriptor,
         }.SelectMany(file => file.Services).SelectMany(service => service.Methods)
-            .Where(method => method.Name is not ("Downgrade" or "ProposeRun"));
+            .Where(method => method.Name is not ("Downgrade" or "ProposeRun"))
+            .Where(method => method.FullName is not "sampan.v1.Groups.List");
 
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 

@@ -96,10 +96,10 @@ internal sealed class GroupRoutes(StoreHost host, TimeSpan requestTimeout)
         }
 
         _known.TryRemove(request.Group, out _);
-        var passing = failures.Find(failure => failure.Code != RaftErrorCode.Poisoned);
-        return passing is null
-            ? ForwardedAnswer.Of(RaftErrorCode.Poisoned, RequestOutcome.NotApplied, failures[0].Message)
-            : ForwardedAnswer.Of(RaftErrorCode.ConnectionLost, RequestOutcome.NotApplied, passing.Message);
+        var stopped = failures.FindAll(failure => failure.Code == RaftErrorCode.Poisoned);
+        return stopped.Count > failures.Count / 2
+            ? ForwardedAnswer.Of(RaftErrorCode.Poisoned, RequestOutcome.NotApplied, stopped[0].Message)
+            : ForwardedAnswer.Of(RaftErrorCode.ConnectionLost, RequestOutcome.NotApplied, failures[0].Message);
     }
 
     // Whether another store may accept the request.
@@ -124,9 +124,14 @@ internal sealed class GroupRoutes(StoreHost host, TimeSpan requestTimeout)
         var answers = await host.Questions
             .AskAsync([store], Question.Replica, body, ReplicaQuestions.TimeLimit, CancellationToken.None)
             .ConfigureAwait(false);
-        return ReplicaAnswer.TryDecode(answers.GetValueOrDefault(store, [])) is { } replica
-            ? [.. replica.Stores.OrderBy(member => member != store)]
-            : null;
+        return ReplicaAnswer.TryDecode(answers.GetValueOrDefault(store, [])) switch
+        {
+            null => null,
+
+            // A replica that has not received a configuration does not know the members.
+            { Voters.Count: 0 } => [],
+            var replica => [.. replica.Stores.OrderBy(member => member != store)],
+        };
     }
 
     private async Task<ForwardedAnswer> SendAsync(

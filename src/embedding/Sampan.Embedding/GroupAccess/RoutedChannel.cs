@@ -74,7 +74,7 @@ internal sealed class RoutedChannel(GroupId group, StoreHost host, LocalChannel 
         return host.WasRemoved(group) || host.Replicas.HasLeft(group);
     }
 
-    /// <summary>Repeats <see cref="CheckReplicaAsync"/> until that is decided, for a call without a time limit.</summary>
+    /// <summary>Repeats <see cref="CheckReplicaAsync"/> until that is decided.</summary>
     public async Task RequireReplicaAsync(string need, CancellationToken cancellation)
     {
         while (!await CheckReplicaAsync(need, cancellation).ConfigureAwait(false))

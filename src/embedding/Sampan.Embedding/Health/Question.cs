@@ -79,6 +79,12 @@ internal enum Question : byte
     /// <summary>The receiver executes commands or a query for a store without a replica of the group.</summary>
     Request = 45,
 
+    /// <summary>The receiver records that it is drained, so that it is chosen last for new groups.</summary>
+    Drain = 46,
+
+    /// <summary>The receiver moves one of its groups off a store. It answers as for a readmission.</summary>
+    Move = 47,
+
     /// <summary>The receiver sends its metrics, health or problems, for the console of the sender.</summary>
     Page = 50,
 }

@@ -30,7 +30,7 @@ internal static class CopyCheck
         var facts = new CopyFacts(
             HasPeers: peers.Length > 0,
             HasUnannouncedAddress: own.Length > 0 && !Contains([.. own, ReadAnnouncement(files, path)], given),
-            ListsPeer: options.Stores.Any(one => one.Key != options.Store && Contains(peers, AddressText.Read(one.Value))));
+            ListsPeer: EmbeddedSettings.PeersOf(options).Any(one => Contains(peers, new(one.Host, one.Port))));
         if (facts.IsCopy)
         {
             throw new SampanException(

@@ -89,27 +89,15 @@ internal sealed class DynamicCreation(StoreHost host, SampanOptions options, Sto
     }
 
     private ValueTask<ulong[]> RepeatAsync(
-        Func<CancellationToken, Task<ulong[]>> attempt, CancellationToken cancellation)
-    {
-        return _retries.SendAsync(attempt, RepeatedRequest.Recognized, TryAsync, cancellation);
-
-        static async ValueTask<ulong[]> TryAsync(Func<CancellationToken, Task<ulong[]>> run, CancellationToken limit)
-        {
-            try
-            {
-                return await run(limit).ConfigureAwait(false);
-            }
-            catch (RaftException open) when (open is { Code: RaftErrorCode.Unavailable, Outcome: RequestOutcome.Unknown })
-            {
-                // With this code, a request is repeated although it may have had an effect.
-                throw new RaftException(RaftErrorCode.ConnectionLost, open.Outcome, open.Message, open);
-            }
-        }
-    }
+        Func<CancellationToken, Task<ulong[]>> attempt, CancellationToken cancellation) => _retries.SendAsync(
+            attempt,
+            RepeatedRequest.Recognized,
+            static (run, limit) => new ValueTask<ulong[]>(run(limit)),
+            cancellation);
 
     private async Task<ulong[]> FoundAsync(GroupId group, ulong[]? voters, CancellationToken cancellation)
     {
-        var survey = await summaries.SurveyAsync(cancellation).ConfigureAwait(false);
+        var survey = await summaries.SurveyAsync(ReplicaQuestions.TimeLimit, cancellation).ConfigureAwait(false);
         try
         {
             return await new FoundingAttempt(host, group, [.. survey.All.Union(voters ?? [])], isNamedVoter: false)

@@ -11,7 +11,7 @@ namespace Sampan.Members;
 /// Two attempts with different voters never both create a replica:
 /// <list type="number">
 /// <item>An attempt claims the number on all stores, and then confirms that each store still holds its claim.</item>
-/// <item>So between these rounds, it holds all claims at once. If two attempts pass, one did so before the other.</item>
+/// <item>Between these rounds, it holds all claims at once. If two attempts pass, one did so first.</item>
 /// <item>A store creates a replica of the earlier attempt only before the claim of the later one arrives.</item>
 /// <item>The answer to that claim shows the replica, so the later attempt ends.</item>
 /// </list>
@@ -26,8 +26,7 @@ internal sealed class FoundingAttempt(StoreHost host, GroupId group, ulong[] req
     private const ulong PauseMillisecondsMax = 200;
 
     /// <summary>
-    /// Creates the group unless it exists, and returns its voters. Throws a <see cref="RaftException"/>, with
-    /// <see cref="RaftErrorCode.Unavailable"/> if another attempt can succeed.
+    /// Creates the group unless it exists, and returns its voters. Throws a <see cref="RaftException"/>.
     /// </summary>
     /// <param name="choose">Returns the voters in ascending order, if no earlier attempt has chosen them.</param>
     /// <param name="cancellation">Ends the attempt.</param>
@@ -81,7 +80,7 @@ internal sealed class FoundingAttempt(StoreHost host, GroupId group, ulong[] req
         {
             var pause = TimeSpan.FromMilliseconds((long)(host.NextRandom() % PauseMillisecondsMax));
             await Task.Delay(pause, host.Time, cancellation).ConfigureAwait(false);
-            throw Retry(RequestOutcome.NotApplied, $"store {other} has not confirmed its voters");
+            throw Retry($"store {other} has not confirmed its voters");
         }
 
         var asked = voters.Intersect(stores).ToArray();
@@ -95,7 +94,10 @@ internal sealed class FoundingAttempt(StoreHost host, GroupId group, ulong[] req
         if (!isEnough)
         {
             var missing = voters.Except(asked.Where((_, i) => created[i])).First();
-            throw Retry(RequestOutcome.Unknown, $"store {missing} has not created its replica");
+            throw new RaftException(
+                RaftErrorCode.ConnectionLost,
+                RequestOutcome.Unknown,
+                $"group {group} is partly created, because store {missing} has not confirmed its replica");
         }
     }
 
@@ -131,12 +133,11 @@ internal sealed class FoundingAttempt(StoreHost host, GroupId group, ulong[] req
     }
 
     private RaftException Await(ulong store, bool isUnprepared) => Retry(
-        RequestOutcome.NotApplied,
         isUnprepared
             ? $"store {store} is starting, or runs an earlier version"
             : $"store {store} does not answer, and may have it. Start that store, or remove it from Stores and from "
                 + "all groups");
 
-    private RaftException Retry(RequestOutcome outcome, string reason) =>
-        new(RaftErrorCode.Unavailable, outcome, $"group {group} is not created yet, because {reason}");
+    private RaftException Retry(string reason) => new(
+        RaftErrorCode.Unavailable, RequestOutcome.NotApplied, $"group {group} is not created yet, because {reason}");
 }

@@ -39,7 +39,8 @@ internal sealed class GroupClaims
         status is { LastIndex: 0, IsRemoved: false, Configuration.Members.Length: > 0 };
 
     /// <summary>Creates this store's replica of a new group. Does nothing if the store has one.</summary>
-    public static ValueTask RecordAsync(StoreHost host, GroupId group, ulong[] voters, CancellationToken cancellation) =>
+    public static ValueTask RecordAsync(
+        StoreHost host, GroupId group, ulong[] voters, CancellationToken cancellation) =>
         host.Groups.CreateAsync(group, StoreHost.VotersOn(voters, GenerationOf(host, group)), cancellation);
 
     /// <summary>The recovery generation of a new group. The key-value store replaces its own groups.</summary>

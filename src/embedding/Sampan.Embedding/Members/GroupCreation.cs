@@ -16,8 +16,9 @@ internal sealed class GroupCreation
     private readonly OwnCreation _own;
     private readonly ulong[] _founders;
 
-    // While this store may create groups on the founders, no other store may choose their voters.
-    private volatile bool _mayUseFounders = true;
+    // While this store may create groups on the founders, no other store may choose their voters. A thread that sees
+    // the end of that late only lets the other store wait.
+    private bool _mayUseFounders = true;
 
     /// <summary>Creates it for a store that has not started.</summary>
     public GroupCreation(StoreHost host, SampanOptions options, StoreSummaries summaries)
@@ -85,7 +86,7 @@ internal sealed class GroupCreation
                 await (_mayUseFounders ? CreateFirstAsync(group, cancellation) : CreateLaterAsync(group, cancellation))
                     .ConfigureAwait(false);
             }
-            catch (RaftException doubt) when (doubt.Code == RaftErrorCode.Unavailable)
+            catch (RaftException doubt) when (MayPass(doubt))
             {
                 return doubt.Message;
             }
@@ -100,6 +101,11 @@ internal sealed class GroupCreation
         _mayUseFounders = false;
         return null;
     }
+
+    // A running cluster does not refuse to start because of a further group, for which a store has no room yet.
+    private bool MayPass(RaftException failure) => _mayUseFounders
+        ? failure.Code == RaftErrorCode.Unavailable
+        : failure.Code != RaftErrorCode.InvalidChange;
 
     private async Task CreateFirstAsync(GroupId group, CancellationToken cancellation)
     {
@@ -119,7 +125,7 @@ internal sealed class GroupCreation
     {
         // Each store that serves has every declared group. So a store that is only listed cannot have this one, unless
         // it is the first.
-        var survey = await _summaries.SurveyAsync(cancellation).ConfigureAwait(false);
+        var survey = await _summaries.SurveyAsync(ReplicaQuestions.TimeLimit, cancellation).ConfigureAwait(false);
         var first = survey.FirstDeclared;
         var required = first.Value == 0 ? survey.All : survey.Members;
         await new FoundingAttempt(_host, group, required, isNamedVoter: false).RunAsync(FindVotersAsync, cancellation)

@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using System.Text;
 using Sampan.Base;
 using Sampan.Composition;
 using Sampan.Health;
@@ -15,14 +14,10 @@ namespace Sampan.Members;
 /// </summary>
 internal sealed class GroupPresence
 {
-    private const int ParallelGroups = 16;
     private const byte Unchanged = 0;
 
-    // A new member must receive the state.
-    private static readonly TimeSpan _changeLimit = TimeSpan.FromHours(1);
-
     private readonly StoreHost _host;
-    private readonly SampanOptions _options;
+    private readonly MemberChanges _changes;
 
     // The latest answer about each store, and the revision of the groups that it describes.
     private readonly ConcurrentDictionary<StoreId, (long Revision, byte[] List, ulong Hash)> _told = new();
@@ -35,18 +30,15 @@ internal sealed class GroupPresence
     /// <summary>Creates it for a store that has not started.</summary>
     public GroupPresence(StoreHost host, SampanOptions options)
     {
-        (_host, _options) = (host, options);
+        _host = host;
+        _changes = new MemberChanges(host, options);
         host.Questions.Answer(Question.Groups, reader => Answer(new StoreId(reader.UInt64()), reader.UInt64()));
         host.Questions.AnswerLater(
             Question.Readmission, reader => ReplaceAsync(new GroupId(reader.UInt64()), new StoreId(reader.UInt64())));
     }
 
-    private enum Condition : byte
-    {
-        Waiting = 0,
-        Led = 1,
-        Failed = 2,
-    }
+    /// <summary>How long a command for all groups waits for a store, so that a short pause omits none.</summary>
+    public static TimeSpan ListLimit => TimeSpan.FromSeconds(10);
 
     /// <summary>The groups that work on other stores, and that have no running replica on this one.</summary>
     public IEnumerable<GroupId> Lacking => _findings.Lacking.Where(Lacks);
@@ -65,23 +57,24 @@ internal sealed class GroupPresence
         }
 
         _comparedRevision = revision;
-        var all = Decode(_heard.ToDictionary(one => one.Key, one => one.Value.List));
+        var all = _heard.SelectMany(one => Decode(one.Key, one.Value.List)).ToArray();
         HashSet<GroupId> missing =
-            [.. all.Where(one => one.Condition == Condition.Led).Select(one => one.Group).Where(Lacks)];
+            [.. all.Where(one => one.Condition == GroupCondition.Led).Select(one => one.Group).Where(Lacks)];
 
         // A group that is being created or deleted is missing only once.
         _findings = new Findings(
             missing,
             [.. missing.Intersect(_findings.Missing).Order()],
-            [.. all.Where(one => one.Condition == Condition.Failed).Select(one => one.Group)]);
+            [.. all.Where(one => one.Condition == GroupCondition.Failed).Select(one => one.Group)]);
     }
 
     /// <summary>Replaces the members that a store has lost with its disk, and returns their number.</summary>
     public async Task<int> ReadmitAsync(ulong store, CancellationToken cancellation)
     {
-        var others = _host.Peers.Append(_host.Self.Value).Except([store]).ToArray();
-        var known = await AskAsync(others, store, cancellation).ConfigureAwait(false);
-        var open = known.Where(one => one.Condition != Condition.Failed).GroupBy(one => one.Group)
+        var others = _host.Peers.Append(_host.Self.Value).Except([store]).Order();
+        var known = await ListAsync(others, store, cancellation).ConfigureAwait(false);
+        var open = known.Values.SelectMany(listed => listed)
+            .Where(one => one.Condition != GroupCondition.Failed).GroupBy(one => one.Group)
             .Select(same => same.MaxBy(one => (one.Condition, one.Store == _host.Self.Value))).OrderBy(one => one.Group)
             .ToList();
         if (store == _host.Self.Value || open.Count == 0)
@@ -98,7 +91,7 @@ internal sealed class GroupPresence
         var answers = await _host.Questions
             .AskAsync([store], Question.Groups, StoreQuestions.Encode(store), cancellation).ConfigureAwait(false);
         var count = 0;
-        foreach (var some in open.Chunk(ParallelGroups))
+        foreach (var some in open.Chunk(MemberChanges.ParallelGroups))
         {
             var replaced = await Task.WhenAll(some.Select(one => ReadmitAsync(one, store, cancellation)))
                 .ConfigureAwait(false);
@@ -109,59 +102,28 @@ internal sealed class GroupPresence
             RaftErrorCode.Unavailable, RequestOutcome.Unknown, $"Store {store} does not answer. Try again.");
     }
 
+    /// <summary>Returns, for each of these stores that answers, its groups with a member on one store.</summary>
+    public async Task<Dictionary<ulong, List<ListedGroup>>> ListAsync(
+        IEnumerable<ulong> stores, ulong member, CancellationToken cancellation)
+    {
+        var answers = await _host.Questions
+            .AskAsync(stores, Question.Groups, StoreQuestions.Encode(member), ListLimit, cancellation)
+            .ConfigureAwait(false);
+        return answers.ToDictionary(one => one.Key, one => Decode(one.Key, one.Value));
+    }
+
     private bool Lacks(GroupId group) => _host.StatusOf(group) is not { Failure: null };
 
-    private async Task<bool> ReadmitAsync(Listed listed, ulong store, CancellationToken cancellation)
-    {
-        var body = StoreQuestions.Encode(listed.Group.Value, store);
-        var answers = await _host.Questions
-            .AskAsync([listed.Store], Question.Readmission, body, _changeLimit, cancellation).ConfigureAwait(false);
-        return answers.GetValueOrDefault(listed.Store) switch
-        {
-            [var isReplaced] => isReplaced > 0,
-            [var code, .. var text] => throw Failure((RaftErrorCode)code, Encoding.UTF8.GetString(text)),
-            _ => throw Failure(RaftErrorCode.Unavailable, $"store {listed.Store} does not answer"),
-        };
+    private Task<bool> ReadmitAsync(ListedGroup listed, ulong store, CancellationToken cancellation) =>
+        _changes.RequestAsync(
+            listed.Store,
+            Question.Readmission,
+            StoreQuestions.Encode(listed.Group.Value, store),
+            $"Store {store} was not readmitted to group {listed.Group}",
+            cancellation);
 
-        RaftException Failure(RaftErrorCode code, string reason) =>
-            new(code, RequestOutcome.Unknown, $"Store {store} was not readmitted to group {listed.Group}: {reason}");
-    }
-
-    private async Task<byte[]> ReplaceAsync(GroupId group, StoreId store)
-    {
-        var (retries, stopping) = (new RequestRetries(_options.RequestTimeout, _host.Time), _host.Jobs.Stopping);
-        var isLost = false;
-        try
-        {
-            // A change that makes progress has no time limit.
-            await retries.SendAsync(
-                new GroupAccess.LocalChannel(group, _host),
-                RepeatedRequest.Recognized,
-                async (channel, limit) =>
-                {
-                    // The configuration of this store may be outdated.
-                    await channel.Group.ReadAsync(new GroupAccess.Barrier(), ReadConsistency.Linearizable, limit)
-                        .ConfigureAwait(false);
-                    if (ChangeOf(channel.Group.Status.Configuration, store) is { } change)
-                    {
-                        isLost = true;
-                        await channel.Group.ChangeMembershipAsync(change, stopping).ConfigureAwait(false);
-                    }
-
-                    return true;
-                },
-                stopping).ConfigureAwait(false);
-            return [isLost ? (byte)1 : (byte)0];
-        }
-        catch (RaftException failure)
-        {
-            return [(byte)failure.Code, .. Encoding.UTF8.GetBytes(failure.Message)];
-        }
-        catch (OperationCanceledException)
-        {
-            return [(byte)RaftErrorCode.Stopped, .. "the store stops"u8];
-        }
-    }
+    private Task<byte[]> ReplaceAsync(GroupId group, StoreId store) =>
+        _changes.AnswerAsync(group, members => ChangeOf(members, store));
 
     // A lost voter stays until its successor votes, so an interrupted change is continued, and keeps the role.
     private MembershipChange? ChangeOf(Configuration configuration, StoreId store)
@@ -216,36 +178,24 @@ internal sealed class GroupPresence
             && one.Configuration.Members.ToArray().Any(member => member.Store == store)))
         {
             writer.UInt64(status.Group.Value);
-            writer.Byte((byte)(status.Failure is not null ? Condition.Failed
-                : status.Leader == ReplicaId.None ? Condition.Waiting
-                : Condition.Led));
+            writer.Byte((byte)(status.Failure is not null ? GroupCondition.Failed
+                : status.Leader == ReplicaId.None ? GroupCondition.Waiting
+                : GroupCondition.Led));
         }
 
         return writer.Finish();
     }
 
-    private async Task<List<Listed>> AskAsync(ulong[] stores, ulong member, CancellationToken cancellation)
+    private static List<ListedGroup> Decode(ulong store, byte[] bytes)
     {
-        var answers = await _host.Questions
-            .AskAsync(stores, Question.Groups, StoreQuestions.Encode(member), cancellation).ConfigureAwait(false);
-        return Decode(answers);
-    }
-
-    private static List<Listed> Decode(Dictionary<ulong, byte[]> answers)
-    {
-        var all = new List<Listed>();
-        foreach (var (store, bytes) in answers.OrderBy(answer => answer.Key))
+        var all = new List<ListedGroup>();
+        for (var reader = new ByteReader(bytes); reader.HasMore;)
         {
-            for (var reader = new ByteReader(bytes); reader.HasMore;)
-            {
-                all.Add(new Listed(store, new GroupId(reader.UInt64()), (Condition)reader.Byte()));
-            }
+            all.Add(new ListedGroup(store, new GroupId(reader.UInt64()), (GroupCondition)reader.Byte()));
         }
 
         return all;
     }
-
-    private readonly record struct Listed(ulong Store, GroupId Group, Condition Condition);
 
     private sealed record Findings(HashSet<GroupId> Missing, GroupId[] Lacking, HashSet<GroupId> Failed);
 }

@@ -1,33 +1,38 @@
 using Sampan.Composition;
 using Sampan.Health;
+using Sampan.Io;
 using Sampan.Transport;
 
 namespace Sampan.Members;
 
-/// <summary>Asks all stores how many groups they have and which stores they know, and answers them. Any thread.</summary>
+/// <summary>Asks all stores about their groups and their peers, and answers them. Any thread.</summary>
 internal sealed class StoreSummaries
 {
     private readonly StoreHost _host;
     private readonly SampanOptions _options;
 
     /// <summary>Creates it for a store that has not started.</summary>
-    public StoreSummaries(StoreHost host, SampanOptions options)
+    public StoreSummaries(StoreHost host, SampanOptions options, IFileSystem files)
     {
         _host = host;
         _options = options;
         Listed = EmbeddedSettings.PeersOf(options);
+        Mark = new DrainMark(host, options.FullDataPath, files);
         host.Questions.Answer(Question.Summary, _ => Describe().Encode());
     }
 
     /// <summary>The other stores in the settings.</summary>
     public IReadOnlyList<PeerAddress> Listed { get; set; }
 
+    /// <summary>Whether this store is drained.</summary>
+    public DrainMark Mark { get; }
+
     /// <summary>Asks this store and all others.</summary>
-    public async Task<StoreSurvey> SurveyAsync(CancellationToken cancellation)
+    public async Task<StoreSurvey> SurveyAsync(TimeSpan timeLimit, CancellationToken cancellation)
     {
         var stores = _host.Peers.Union([_options.Store]);
-        var answers = await _host.Questions
-            .AskAsync(stores, Question.Summary, [], ReplicaQuestions.TimeLimit, cancellation).ConfigureAwait(false);
+        var answers = await _host.Questions.AskAsync(stores, Question.Summary, [], timeLimit, cancellation)
+            .ConfigureAwait(false);
         var summaries = new Dictionary<ulong, StoreSummary>();
         foreach (var (store, bytes) in answers)
         {
@@ -64,6 +69,11 @@ internal sealed class StoreSummaries
 
     private StoreFitness FitnessWith(int groups)
     {
+        if (Mark.IsSet)
+        {
+            return StoreFitness.Drained;
+        }
+
         var hasRoom = _host.Disk.State == DiskState.Healthy && groups < _options.GroupsMax;
         return hasRoom ? StoreFitness.Fit : StoreFitness.Impaired;
     }

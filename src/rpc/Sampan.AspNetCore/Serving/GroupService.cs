@@ -1,6 +1,7 @@
 using Grpc.Core;
 using Sampan.Answers;
 using Sampan.GroupAccess;
+using Sampan.Members;
 using Sampan.Wire;
 
 namespace Sampan.Serving;
@@ -17,6 +18,7 @@ internal sealed class GroupService(SampanStore store) : Groups.GroupsBase
     {
         KeepStateAsync = store.KeepStateAsync,
         ReadmitAsync = store.ReadmitAsync,
+        DrainAsync = store.DrainAsync,
         FindMember = store.Routes.FirstOf,
     };
 
@@ -70,6 +72,19 @@ internal sealed class GroupService(SampanStore store) : Groups.GroupsBase
             await _requests.SaveAsync(request, part => responseStream.WriteAsync(part, ended), ended)
                 .ConfigureAwait(false);
             return true;
+        });
+
+    /// <inheritdoc/>
+    public override Task<ListResponse> List(ListRequest request, ServerCallContext context) =>
+        AnswerAsync(group: 0, context, async ended =>
+        {
+            var found = await GroupInventory.TakeAsync(store, ended).ConfigureAwait(false);
+            return new ListResponse
+            {
+                Groups = { found.Groups },
+                SilentStores = { found.SilentStores },
+                HasKeyValues = found.HasKeyValues,
+            };
         });
 
     /// <inheritdoc/>

@@ -20,6 +20,9 @@ internal sealed partial class GroupChannel : IGroupChannel
     // An endpoint without runs is asked again after this time, because another program may serve its address.
     private static readonly TimeSpan _singlesTime = TimeSpan.FromSeconds(1);
 
+    // The store waits for silent stores in two rounds of questions.
+    private static readonly TimeSpan _listTime = TimeSpan.FromSeconds(30);
+
     private readonly ulong _group;
     private readonly GroupRoute _route;
     private readonly TimeSpan _attemptTimeout;
@@ -151,6 +154,15 @@ internal sealed partial class GroupChannel : IGroupChannel
             hasEffect: true,
             cancellation);
     }
+
+    /// <summary>Lists the groups of an application, for which the store asks all others.</summary>
+    public Task<ListResponse> ListAsync(CancellationToken cancellation) => SendAsync(
+        new ListRequest(),
+        static (endpoint, request, options) => endpoint.Client.ListAsync(request, options),
+        _listTime,
+        hasEffect: false,
+        cancellation,
+        isSufficient: static listed => listed.SilentStores.Count == 0);
 
     /// <summary>Reads the state on one store as a backup file, in parts.</summary>
     public IAsyncEnumerable<ReadOnlyMemory<byte>> ReadBackupAsync(
