@@ -23,10 +23,11 @@ internal sealed class PlainStatement : IDisposable
         _positions = [.. Enumerable.Range(1, raw.sqlite3_bind_parameter_count(statement)).Select(PositionOf)];
     }
 
-    /// <summary>Prepares SQL; null unless it is one statement. Later ones can depend on what the first one does.</summary>
+    /// <summary>Prepares SQL; null unless it is one statement, because a later one can depend on it.</summary>
     public static PlainStatement? TryPrepare(sqlite3? database, string sql)
     {
-        SqliteException.ThrowExceptionForRC(raw.sqlite3_prepare_v2(database, sql, out var first, out var rest), database);
+        var result = raw.sqlite3_prepare_v2(database, sql, out var first, out var rest);
+        SqliteException.ThrowExceptionForRC(result, database);
         if (!first.IsInvalid && string.IsNullOrWhiteSpace(rest))
         {
             return new PlainStatement(database, first);
@@ -36,7 +37,7 @@ internal sealed class PlainStatement : IDisposable
         return null;
     }
 
-    /// <summary>Sets the parameters as Microsoft.Data.Sqlite does. Returns false if a value needs that library.</summary>
+    /// <summary>Sets the parameters as Microsoft.Data.Sqlite does; false if a value needs that library.</summary>
     public bool TryBind(ReadOnlySpan<object?> values)
     {
         for (var i = 0; i < _positions.Length; i++)
