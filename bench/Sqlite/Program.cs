@@ -1,5 +1,6 @@
 // Compares the payments of the sample ReplicatedSqlite with the same statements on one SQLite: Sqlite FOLDER.
 // All variants are open at the same time, and take turns. The first turn is not counted.
+// With a number behind the folder, it measures the memory of so many command IDs instead.
 using System.Globalization;
 using Microsoft.Extensions.DependencyInjection;
 using Sampan;
@@ -8,6 +9,13 @@ using Sampan.Model;
 const int Callers = 64, Payments = 64_000, Turns = 6;
 var time = TimeProvider.System;
 var folder = Directory.CreateDirectory(Path.Combine(args[0], $"sqlite-{Environment.ProcessId}")).FullName;
+if (args is [_, var ids])
+{
+    await RememberedIds.RunAsync(folder, int.Parse(ids, CultureInfo.InvariantCulture));
+    Directory.Delete(folder, recursive: true);
+    return;
+}
+
 var pays = Enumerable.Range(0, 1000).Select(account => new Pay("bank", $"account-{account}", 1)).ToArray();
 var number = 0UL;
 

@@ -29,6 +29,7 @@ internal sealed class DiskStorage<TState> : IStateStorage, IDiskStorage
 
     // Null before a new replica has its first step, and during a pause.
     private (OpenState State, StateRecords Records)? _open;
+    private bool _isInstanceUsed;
 
     // The last applied entry, the entries behind the last commit, and when the oldest of them was applied.
     private ulong _index;
@@ -246,7 +247,8 @@ internal sealed class DiskStorage<TState> : IStateStorage, IDiskStorage
 
     private void Open()
     {
-        _parts.Inner.State = new TState();
+        _parts.Inner.State = _isInstanceUsed ? new TState() : _parts.Inner.State;
+        _isInstanceUsed = true;
         var open = new OpenState(State, _group, _folder, _host, ReadIndex);
         try
         {
@@ -376,6 +378,7 @@ internal sealed class DiskStorage<TState> : IStateStorage, IDiskStorage
     private void OnStored(StateRecords records)
     {
         _folder.DurableIndex = records.Index;
+        _timeTicks = Math.Max(_timeTicks, records.TimeTicks);
         _parts.Trust.ObjectBytes = records.CopyBytes;
     }
 

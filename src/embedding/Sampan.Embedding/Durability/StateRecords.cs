@@ -35,6 +35,7 @@ internal sealed class StateRecords : ISessionStorage
         _stored = new RecordReader(state);
         var head = RecordHead.Decode(_stored.Find(RecordHead.Key));
         Index = head.Index;
+        TimeTicks = head.TimeTicks;
         _ids = new StoredIds(_stored, head.TimeTicks, seed: head.Index);
         results.Decode(head.Results.Span);
         sessions.Storage = this;
@@ -52,6 +53,9 @@ internal sealed class StateRecords : ISessionStorage
 
     /// <summary>The index of the last commit.</summary>
     public ulong Index { get; private set; }
+
+    /// <summary>The time of that entry.</summary>
+    public long TimeTicks { get; private set; }
 
     /// <inheritdoc/>
     public ICommandIds Ids => _ids;
@@ -101,6 +105,7 @@ internal sealed class StateRecords : ISessionStorage
         _state.Commit(records);
         _stored.Committed(records);
         Index = index;
+        TimeTicks = timeTicks;
     }
 
     /// <summary>
