@@ -145,6 +145,9 @@ internal sealed class KeyValueCache(KeyValueStore store, string prefix, TimeProv
             if (pending.Count == 0)
             {
                 transaction.AfterCommit(() => Task.WhenAll(pending.Select(one => FollowAsync(one.Key, one.Value))));
+
+                // It is unknown which entries follow the savepoint. A removal is right for all of them.
+                transaction.AfterSavepointRollback(() => pending.Keys.ToList().ForEach(one => pending[one] = null));
             }
 
             pending[key] = entry;

@@ -17,6 +17,7 @@ internal abstract class RunningTransaction
     private Dictionary<object, object>? _states;
     private List<Action>? _checks;
     private List<Func<Task>>? _afterCommit;
+    private Action? _afterSavepointRollback;
     private TaskCompletionSource<bool>? _waiters;
     private bool _isClosed;
     private bool? _hasCommitted;
@@ -103,6 +104,12 @@ internal abstract class RunningTransaction
         return Task.CompletedTask;
     });
 
+    /// <summary>Adds a call that follows each rollback to a savepoint. It runs as in <see cref="TryJoin"/>.</summary>
+    public void AfterSavepointRollback(Action call) => TryJoin(() => _afterSavepointRollback += call);
+
+    /// <summary>Notes that the code has rolled back to a savepoint.</summary>
+    public void NoteSavepointRollback() => TryJoin(() => _afterSavepointRollback?.Invoke());
+
     /// <summary>Notes that the code has ended.</summary>
     public void Close()
     {
@@ -134,6 +141,7 @@ internal abstract class RunningTransaction
                 _states = null;
                 _checks = null;
                 _afterCommit = null;
+                _afterSavepointRollback = null;
                 _hasCommitted = hasCommitted;
                 _waiters?.SetResult(hasCommitted);
             }

@@ -56,6 +56,9 @@ internal sealed class ContextObserver : IObserver<DiagnosticListener>, IObserver
             case TransactionEventData commit when Is(value.Key, RelationalEventId.TransactionCommitting):
                 GuardOf(commit.Context)?.OnCommitting(commit.Transaction);
                 break;
+            case TransactionEventData when Is(value.Key, RelationalEventId.RolledBackToTransactionSavepoint):
+                transaction.NoteSavepointRollback();
+                break;
             case CommandErrorEventData error when Is(value.Key, RelationalEventId.CommandError):
                 GuardOf(error.Context)?.OnFailure(error.Exception);
                 break;
@@ -98,6 +101,7 @@ internal sealed class ContextObserver : IObserver<DiagnosticListener>, IObserver
         || Is(name, CoreEventId.SaveChangesFailed)
         || Is(name, CoreEventId.ContextDisposed)
         || Is(name, RelationalEventId.CommandError)
+        || Is(name, RelationalEventId.RolledBackToTransactionSavepoint)
         || Is(name, RelationalEventId.TransactionCommitting);
 
     private static bool Is(string name, EventId id) =>

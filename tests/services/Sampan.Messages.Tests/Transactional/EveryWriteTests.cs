@@ -188,6 +188,24 @@ public sealed class EveryWriteTests(SharedQueue queue) : IClassFixture<SharedQue
         }
     }
 
+    [Fact]
+    public async Task A_rollback_to_a_savepoint_leaves_no_entry_of_the_cache()
+    {
+        await using var app = await StartAsync();
+        var cache = Get<IDistributedCache>();
+
+        await Get<Transactions<BankContext>>().RunAsync(async (BankContext context) =>
+        {
+            await context.Database.CurrentTransaction!.CreateSavepointAsync("before");
+            await cache.SetStringAsync("undone", "1");
+            await context.Database.CurrentTransaction.RollbackToSavepointAsync("before");
+            await cache.SetStringAsync("later", "1");
+        });
+
+        Assert.Null(await cache.GetStringAsync("undone"));
+        Assert.Equal("1", await cache.GetStringAsync("later"));
+    }
+
     private T Get<T>()
         where T : notnull => _services!.GetRequiredService<T>();
 
