@@ -21,4 +21,12 @@ public interface IWorkerHandle
     /// Deliveries of one worker keep their order.
     /// </summary>
     void Deliver(Action delivery) => delivery();
+
+    /// <summary>
+    /// Called by an <see cref="IDetachableWorker"/> in its round, before a call that is probably slow: detaches that
+    /// call at once, if the runner can.
+    /// </summary>
+    internal void Detach()
+    {
+    }
 }

@@ -35,6 +35,10 @@ namespace Sampan.Io;
 /// check it again.</item>
 /// <item>The same holds for a worker that has moved to another home during its round.</item>
 /// </list>
+/// <para>
+/// An <see cref="IDetachableWorker"/> is the exception: when it has left its slow call behind, it counts as idle, and a
+/// new driver runs it. The old driver changes nothing of the worker when that call ends.
+/// </para>
 /// </summary>
 internal sealed class WorkerThread
 {
@@ -43,6 +47,11 @@ internal sealed class WorkerThread
     /// </summary>
     public const int ChecksUntilSlow = 2;
 
+    /// <summary>
+    /// The limit of detached rounds, each of which has a thread. If a disk hangs, the calls of all groups are slow.
+    /// </summary>
+    public const int DetachedMax = 64;
+
     private readonly TimeProvider _time;
     private readonly IWorkerAlarm _alarm;
     private readonly WorkerThreadRunner _runner;
@@ -50,11 +59,12 @@ internal sealed class WorkerThread
     private readonly List<NamedThread> _named = [];
     private readonly List<Slot> _slots = [];
 
-    // Guards the drivers, the threads, whether to quit, the demand, and for each slot its home, whether it runs, when
-    // it is due and what the watchdog saw. While it is held, only the runner's count of threads is called, which has
-    // its own innermost lock.
+    // Guards the drivers, the threads, the detached rounds, whether to quit, the demand, and for each slot its home,
+    // whether it runs, when it is due and what the watchdog saw. While it is held, only the runner's count of threads
+    // and TryDetach are called, which have their own innermost locks.
     private readonly Lock _guard = new();
     private readonly List<Thread> _threads = [];
+    private readonly List<DetachedRound> _detached = [];
     private readonly ThreadDemand _demand = new();
     private int _drivers;
     private bool _hasStarted;
@@ -135,41 +145,92 @@ internal sealed class WorkerThread
     /// </summary>
     public bool Check()
     {
-        var (isRunning, isAnySlow) = (false, false);
-        foreach (var slot in _slots)
+        var running = new List<(IWorker Worker, int Checks)>();
+        lock (_guard)
         {
-            var isSlow = false;
-            var isStalled = false;
-            lock (_guard)
+            if (_isQuitting)
+            {
+                return false;
+            }
+
+            foreach (var round in _detached)
+            {
+                round.Checks++;
+                running.Add((round.Worker, round.Checks));
+            }
+
+            foreach (var slot in _slots)
             {
                 slot.Checks = slot.IsRunning && slot.Calls == slot.CallsSeen ? slot.Checks + 1 : 0;
                 slot.CallsSeen = slot.Calls;
-                isRunning |= slot.IsRunning;
-                if (slot.IsRunning && !_isQuitting)
+                if (slot.IsRunning)
                 {
-                    isSlow = slot.Checks == ChecksUntilSlow;
-                    isStalled = slot.Checks == _checksUntilStalled;
-                    if (isSlow && slot.Driver == slot.Runner?.Driver && _slots.Count > 1)
-                    {
-                        StartDriver(slot.Runner);
-                    }
+                    running.Add((slot.Worker, slot.Checks));
+                    Relieve(slot);
                 }
-            }
-
-            if (isSlow)
-            {
-                isAnySlow = true;
-                _alarm.WorkerSlow(slot.Worker.Name);
-            }
-
-            if (isStalled)
-            {
-                _alarm.WorkerStalled(slot.Worker.Name);
             }
         }
 
-        Spread(isAnySlow);
-        return isRunning;
+        foreach (var (worker, checks) in running)
+        {
+            if (checks == ChecksUntilSlow)
+            {
+                _alarm.WorkerSlow(worker.Name);
+            }
+
+            if (checks == _checksUntilStalled)
+            {
+                _alarm.WorkerStalled(worker.Name);
+            }
+        }
+
+        Spread(isAnySlow: running.Exists(static round => round.Checks == ChecksUntilSlow));
+        return running.Count > 0;
+    }
+
+    // Lets the work continue that waits for a slow round. The caller holds the lock.
+    private void Relieve(Slot slot)
+    {
+        if (slot.Checks < ChecksUntilSlow || TryDetach(slot))
+        {
+            return;
+        }
+
+        if (slot.Driver == slot.Runner?.Driver && _slots.Count > 1)
+        {
+            StartDriver(slot.Runner);
+        }
+    }
+
+    // The caller holds the lock.
+    private bool TryDetach(Slot slot)
+    {
+        if (slot is not { Runner: { } named, Worker: IDetachableWorker worker } || _isQuitting
+            || _detached.Count == DetachedMax || !worker.TryDetach())
+        {
+            return false;
+        }
+
+        var checks = slot.Calls == slot.CallsSeen ? slot.Checks : 0;
+        _detached.Add(new DetachedRound(worker, slot.Driver) { Checks = checks });
+        slot.Runner = null;
+        slot.Due = Instant.Zero;
+        _named[slot.Place].RunsOn = null;
+        if (slot.Driver == named.Driver)
+        {
+            StartDriver(named);
+        }
+
+        slot.Home.Park.Unpark();
+        return true;
+    }
+
+    private void Detach(Slot slot)
+    {
+        lock (_guard)
+        {
+            TryDetach(slot);
+        }
     }
 
     private int PlaceOf(string name) =>
@@ -226,7 +287,7 @@ internal sealed class WorkerThread
                     named.Park.Park(next == Instant.Never ? TimeSpan.MaxValue : next.Since(now));
                     break;
                 case NextStep.Call when slot is not null && Call(slot) is { } due:
-                    End(slot, due, now);
+                    End(slot, number, due, now);
                     break;
                 default:
                     // The driver was replaced, or the worker threw an exception, which was reported.
@@ -285,20 +346,29 @@ internal sealed class WorkerThread
         }
     }
 
-    private void End(Slot slot, Instant due, Instant begun)
+    private void End(Slot slot, int driver, Instant due, Instant begun)
     {
         var took = _named.Count > 1 ? Now().Since(begun) : TimeSpan.Zero;
         NamedThread? successor;
         lock (_guard)
         {
-            (slot.Runner, slot.Due, _named[slot.Place].RunsOn) = (null, due, null);
             _demand.Add(took);
+            if (!slot.IsRunning || slot.Driver != driver)
+            {
+                Forget(driver);
+                return;
+            }
+
+            (slot.Runner, slot.Due, _named[slot.Place].RunsOn) = (null, due, null);
             successor = slot.Driver != slot.Home.Driver ? slot.Home : null;
         }
 
         // Another driver must check this worker again. A replaced one ends when it tries to start the next round.
         successor?.Park.Unpark();
     }
+
+    // The caller holds the lock.
+    private void Forget(int driver) => Invariant.Holds(_detached.RemoveAll(round => round.Driver == driver) == 1);
 
     // A late driver is started once: by this method if the flag was set after the start, otherwise by Start. Only
     // running workers wake others after the start, so the runner still counts a thread.
@@ -324,6 +394,15 @@ internal sealed class WorkerThread
         Idle = 0,
         Call = 1,
         Over = 2,
+    }
+
+    private sealed class DetachedRound(IWorker worker, int driver)
+    {
+        public IWorker Worker => worker;
+
+        public int Driver => driver;
+
+        public int Checks { get; set; }
     }
 
     private sealed class NamedThread(string name)
@@ -380,6 +459,8 @@ internal sealed class WorkerThread
                 thread.WakeUp(Home);
             }
         }
+
+        void IWorkerHandle.Detach() => thread.Detach(this);
 
         public bool IsWoken => Volatile.Read(ref _isWoken) != 0;
 

@@ -13,7 +13,7 @@ namespace Sampan.MultiRaft.Abstractions;
 /// <c>SnapshotEntries</c> and <c>SnapshotLogBytes</c> say so. When such writes end, almost the whole log is deleted.
 /// </para>
 /// <para>
-/// It may wait for the disk in its methods: it has threads that only delay other state machines of this kind. On a
+/// It may wait for the disk in its methods: it shares its threads only with state machines of this kind. On a
 /// busy store, commands for which no caller or read waits there are applied together, up to 20 ms later.
 /// </para>
 /// <para>

@@ -11,7 +11,8 @@ namespace Sampan.MultiRaft.Abstractions;
 /// <para>
 /// Threads: one worker calls <see cref="Apply"/>, <see cref="Read"/>, <see cref="BeginSnapshot"/> and
 /// <see cref="Install"/>, never at the same time. Other threads use the result of <see cref="BeginSnapshot"/> and the
-/// views passed to <see cref="ReadContext"/> while more commands are applied, so both must be frozen.
+/// views passed to <see cref="ReadContext"/> while more commands are applied, so both must be frozen. The
+/// thread can change between two calls, and the state machines of different groups can run at the same time.
 /// </para>
 /// <para>
 /// Durability: commands are durable in the logs of a quorum before they are applied. An in-memory state machine starts

@@ -8,7 +8,7 @@ public sealed record StoreThreads
 
     /// <summary>
     /// Number of apply workers. Groups are distributed over them by ID. The groups of one worker alternate after one
-    /// call each, so with more workers a slow state machine delays fewer others.
+    /// call each. During a slow call, the other groups of its worker continue on another thread.
     /// </summary>
     public int ApplyWorkers { get; init; } = 1;
 

@@ -31,6 +31,7 @@ internal sealed class Threads : Rule
         ("src/engine/Sampan.Io/ThreadPoolCompletionQueue.cs", ["ThreadPool"]),
         ("src/engine/Sampan.Io/DiskReaders.cs", ["Thread", "Monitor", "lock"]),
         ("src/engine/Sampan.MultiRaft/Mailbox.cs", [.. _locks, .. _atomics, "lock", "volatile"]),
+        ("src/engine/Sampan.MultiRaft/Applying/ApplyWorker.cs", ["Lock", "lock"]),
         ("src/engine/Sampan.MultiRaft/Groups/GroupTable.cs", [.. _atomics, "volatile"]),
         ("src/engine/Sampan.MultiRaft/Groups/GroupMailbox.cs", [.. _locks, .. _atomics, "lock", "volatile"]),
         ("src/engine/Sampan.MultiRaft/Requests/PendingRequest.cs", _atomics),

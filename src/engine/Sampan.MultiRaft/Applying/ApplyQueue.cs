@@ -55,6 +55,9 @@ internal sealed class ApplyQueue
     /// <summary>The work that arrives while another thread runs a step of this queue; null otherwise.</summary>
     public List<ApplyWork>? Parked { get; set; }
 
+    /// <summary>Whether its last step was so slow that other groups should not wait for the next one.</summary>
+    public bool WasSlow { get; set; }
+
     /// <summary>Whether its work includes an item with <see cref="ApplyWork.IsLong"/>.</summary>
     public bool HasLongWork { get; set; }
 

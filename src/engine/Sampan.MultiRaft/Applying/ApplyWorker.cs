@@ -1,42 +1,27 @@
 using Sampan.Base;
-using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
-using Sampan.MultiRaft.Requests;
-using Sampan.MultiRaft.Groups;
-using Sampan.MultiRaft.Snapshots;
 
 namespace Sampan.MultiRaft.Applying;
 
 /// <summary>
-/// Applies committed entries to state machines, answers reads, and freezes states for snapshots. The work of a group is
-/// serial. Groups alternate after one step each, so a slow state machine delays others by one step at most (I-50). It
-/// uses the disk only to install a snapshot. A step that handles the whole of a large, guarded state runs on a thread
-/// of its own, which has the group's queue until the step ends.
+/// Decides which state machine takes its next step. The work of a group is serial, and groups alternate after one step
+/// each. No group waits for a slow step of another one (I-50): that step keeps its thread and the group's queue, and
+/// the worker continues on another thread. The <see cref="LongSteps"/> get a thread of their own from the start.
 /// </summary>
-internal sealed class ApplyWorker : IWorker
+/// <remarks>
+/// Why a detached step shares nothing with its worker:
+/// 1. During a step, the thread uses only the step's queue and its <see cref="ApplySteps"/>.
+/// 2. <see cref="TryDetach"/> succeeds only during a step. It parks the queue and gives the worker new buffers.
+/// 3. After the step, the thread learns under the same lock that it was detached, and only posts the queue's return.
+/// </remarks>
+internal sealed class ApplyWorker : IDetachableWorker
 {
-    // Maximum entries and bytes per call. A recovery reads larger parts; applying one in a single call would trigger
-    // the watchdog and delay other workers on the thread.
-    private const int StepEntriesMax = 256;
-    private const long StepBytesMax = 256 * 1024;
-
-    // A longer step makes the next one smaller, a shorter step makes it larger.
-    private static readonly TimeSpan _longStep = TimeSpan.FromMilliseconds(4);
-    private static readonly TimeSpan _shortStep = TimeSpan.FromMilliseconds(1);
-
-    private const string Ended = "the group's replica on this store has stopped";
-    private const string Failed = "the group's state machine has failed on this store";
-    private const string Gone = "the group's replica on this store was removed";
+    // The watchdog needs some time to notice a slow step. So after such a step, the next one is detached at once.
+    private static readonly TimeSpan _slowStep = TimeSpan.FromMilliseconds(20);
 
     private readonly MonotonicClock _clock;
-    private readonly ProposalClock _stages;
-    private readonly ICompletionQueue _completions;
-    private readonly IStateMachineFactory _machines;
-    private readonly ISnapshotStorage _snapshots;
-    private readonly SnapshotWorker _snapshotWorker;
-    private readonly SnapshotTaker _taker;
+    private readonly Func<bool, ApplySteps> _createSteps;
     private readonly TimeSpan _slice;
-    private readonly bool _isAside;
 
     // Limited by <see cref="ApplyBudget"/> and by the open requests.
     private readonly Mailbox<ApplyWork> _mailbox = new();
@@ -47,44 +32,25 @@ internal sealed class ApplyWorker : IWorker
 
     // The queues whose work may wait until the end of the current delay, each once.
     private readonly List<ApplyQueue> _delayed = [];
-    private readonly ApplyContext _context = new();
-    private readonly ReadAnswers _reads;
-    private readonly List<Command> _commands = [];
-    private readonly List<IResultWaiter?> _waiters = [];
     private Instant _delayEnd = Instant.Zero;
+    private IWorkerHandle? _handle;
 
-    // The number of applied commands that the state machine returned from the current call.
-    private int _taken;
+    // Guards the fields below during a step. No other lock is taken while it is held.
+    private readonly Lock _gate = new();
+    private ApplySteps _steps;
+    private ApplyQueue? _stepping;
 
-    /// <summary>Creates a worker that runs for <paramref name="slice"/> at most before it returns.</summary>
-    public ApplyWorker(
-        string name,
-        StoreOptions options,
-        StoreDependencies dependencies,
-        MonotonicClock clock,
-        ProposalClock stages,
-        SnapshotWorker snapshotWorker,
-        TimeSpan slice)
+    /// <summary>
+    /// Creates a worker that runs for <paramref name="slice"/> at most before it returns. The argument of
+    /// <paramref name="createSteps"/> says whether they run aside.
+    /// </summary>
+    public ApplyWorker(string name, MonotonicClock clock, Func<bool, ApplySteps> createSteps, TimeSpan slice)
     {
         Name = name;
-        _taker = new SnapshotTaker(options, dependencies, snapshotWorker);
         _clock = clock;
-        _stages = stages;
-        _completions = dependencies.Completions;
-        _machines = dependencies.Machines;
-        _snapshots = dependencies.Snapshots;
-        _snapshotWorker = snapshotWorker;
+        _createSteps = createSteps;
         _slice = slice;
-        _reads = new ReadAnswers(clock, _completions, isAside: false);
-    }
-
-    // A worker for one step on another thread.
-    private ApplyWorker(ApplyWorker owner)
-    {
-        (Name, _taker, _clock, _stages) = (owner.Name, owner._taker, owner._clock, owner._stages);
-        (_completions, _machines, _snapshots) = (owner._completions, owner._machines, owner._snapshots);
-        (_snapshotWorker, _isAside) = (owner._snapshotWorker, true);
-        _reads = new ReadAnswers(_clock, _completions, isAside: true);
+        _steps = createSteps(false);
     }
 
     /// <inheritdoc/>
@@ -97,7 +63,11 @@ internal sealed class ApplyWorker : IWorker
     public TimeSpan Delay { get; init; }
 
     /// <summary>Sets the worker handle, before the start.</summary>
-    public void Bind(IWorkerHandle handle) => _mailbox.Bind(handle);
+    public void Bind(IWorkerHandle handle)
+    {
+        _handle = handle;
+        _mailbox.Bind(handle);
+    }
 
     /// <summary>Adds work for a state machine. Any worker may call it.</summary>
     public void Enqueue(ApplyWork work) => _mailbox.Post(work, mayWait: work.MayWait);
@@ -107,7 +77,8 @@ internal sealed class ApplyWorker : IWorker
     {
         var now = _clock.Now;
         var end = now.After(_slice);
-        _reads.End = now.After(_shortStep);
+        var stepBegin = now;
+        _steps.BeginRound(now);
         TakeMail();
         EndDelay(now);
         while (_scheduled.TryDequeue(out var queue))
@@ -118,14 +89,13 @@ internal sealed class ApplyWorker : IWorker
                 continue;
             }
 
-            RunStep(queue);
-            queue.IsScheduled = queue.Works.Count > 0 || queue.HasReadDue;
-            if (queue.IsScheduled)
+            if (!TryRunStep(queue, ref stepBegin))
             {
-                _scheduled.Enqueue(queue);
+                return Instant.Never;
             }
 
-            if (_clock.Now >= end)
+            Continue(queue);
+            if (stepBegin >= end)
             {
                 break;
             }
@@ -141,6 +111,63 @@ internal sealed class ApplyWorker : IWorker
         return isDelaying ? _delayEnd : _mailbox.IsEmpty ? Instant.Never : Instant.Zero;
     }
 
+    /// <inheritdoc/>
+    public bool TryDetach()
+    {
+        lock (_gate)
+        {
+            if (_stepping is null)
+            {
+                return false;
+            }
+
+            _stepping.Parked = [];
+            _stepping = null;
+            _steps = _createSteps(false);
+            return true;
+        }
+    }
+
+    // Returns false if the step was detached. Another thread may then run this worker.
+    private bool TryRunStep(ApplyQueue queue, ref Instant now)
+    {
+        var steps = _steps;
+        lock (_gate)
+        {
+            _stepping = queue;
+        }
+
+        if (queue.WasSlow)
+        {
+            _handle?.Detach();
+        }
+
+        var begin = now;
+        steps.RunStep(queue);
+        now = _clock.Now;
+        queue.WasSlow = now.Since(begin) > _slowStep;
+        lock (_gate)
+        {
+            if (steps == _steps)
+            {
+                _stepping = null;
+                return true;
+            }
+        }
+
+        Enqueue(new ApplyWork(queue) { IsReturn = true });
+        return false;
+    }
+
+    private void Continue(ApplyQueue queue)
+    {
+        queue.IsScheduled = queue.Works.Count > 0 || queue.HasReadDue;
+        if (queue.IsScheduled)
+        {
+            _scheduled.Enqueue(queue);
+        }
+    }
+
     private void TakeMail()
     {
         _mailbox.TakeAll(_mail);
@@ -153,7 +180,7 @@ internal sealed class ApplyWorker : IWorker
                 continue;
             }
 
-            if (work.MayWait && queue.Joinable is { Entries.Count: < StepEntriesMax } last)
+            if (work.MayWait && queue.Joinable is { Entries.Count: < ApplySteps.StepEntriesMax } last)
             {
                 last.Entries.AddRange(work.Entries);
                 last.Waiters.AddRange(work.Waiters);
@@ -181,12 +208,12 @@ internal sealed class ApplyWorker : IWorker
         queue.Parked = [];
         machine.RunAside(() =>
         {
-            new ApplyWorker(this).RunStep(queue);
+            _createSteps(true).RunStep(queue);
             Enqueue(new ApplyWork(queue) { IsReturn = true });
         });
     }
 
-    // A queue that was lent still counts as scheduled.
+    // A queue that another thread has still counts as scheduled.
     private void Park(ApplyWork work, List<ApplyWork> parked)
     {
         if (!work.IsReturn)
@@ -197,7 +224,10 @@ internal sealed class ApplyWorker : IWorker
 
         parked.ForEach(work.Queue.Works.Enqueue);
         work.Queue.Parked = null;
-        _scheduled.Enqueue(work.Queue);
+
+        // Later entries must not join an item that is no longer the last one.
+        work.Queue.Joinable = null;
+        Continue(work.Queue);
     }
 
     private void EndDelay(Instant now)
@@ -223,378 +253,4 @@ internal sealed class ApplyWorker : IWorker
             _scheduled.Enqueue(queue);
         }
     }
-
-    private void RunStep(ApplyQueue queue)
-    {
-        UpdatePause(queue);
-        if (!queue.Works.TryPeek(out var work))
-        {
-            _reads.Answer(queue);
-        }
-        else if (Run(work))
-        {
-            queue.Works.Dequeue();
-            queue.Done = 0;
-            queue.HasLongWork &= !work.IsLong;
-        }
-
-        if (!queue.IsFailed && queue.Guarded is not null && MachineCall.Try(queue, EndStep) is { } thrown)
-        {
-            Fail(queue, $"the state machine failed after index {queue.Applied.Index}: {thrown.Message}", thrown);
-        }
-
-        UpdatePause(queue);
-    }
-
-    private void UpdatePause(ApplyQueue queue)
-    {
-        if (queue.Guarded is null || queue.IsFailed)
-        {
-            return;
-        }
-
-        queue.Pause.Update();
-        if (queue.Pause.Stage == PauseStage.Paused)
-        {
-            FailReads(queue, queue.Pause.Cause.Code, queue.Pause.Cause.Reason);
-        }
-    }
-
-    private static void EndStep(ApplyQueue queue)
-    {
-        if (queue.Guarded?.EndStep() == true)
-        {
-            queue.Host.Mailbox.Complete(
-                queue.Host.Slot, queue.Applied.Index, static (slot, index) => slot.StateWanted(index));
-        }
-    }
-
-    /// <summary>Runs one step of the work; returns whether it was the last one.</summary>
-    private bool Run(ApplyWork work)
-    {
-        var queue = work.Queue;
-        if (queue.Done == 0)
-        {
-            queue.Joinable = queue.Joinable == work ? null : queue.Joinable;
-            Begin(work);
-        }
-
-        if (queue.IsFailed)
-        {
-            Refuse(work, RaftErrorCode.Poisoned, queue.Failure ?? Failed);
-            return true;
-        }
-
-        if (queue.Pause.Stage != PauseStage.None)
-        {
-            Drop(work);
-        }
-        else if (queue.Done < work.Entries.Count)
-        {
-            ApplyStep(queue, work);
-            if (queue.Done < work.Entries.Count || queue.IsFailed)
-            {
-                return queue.IsFailed;
-            }
-        }
-
-        End(work);
-        return true;
-    }
-
-    private void Begin(ApplyWork work)
-    {
-        if (work.IsLast)
-        {
-            Delete(work.Queue);
-        }
-
-        if (work.Failure is not null)
-        {
-            Fail(work.Queue, work.Failure);
-        }
-
-        if (work.End is { } code)
-        {
-            // Nothing is applied after this, so the index of a waiting read is never reached.
-            work.Queue.IsFailed = true;
-            FailWaiting(work.Queue, code, Ended);
-        }
-
-        if (work.SnapshotEnd != SnapshotEnd.None)
-        {
-            _taker.Handle(work);
-        }
-
-        if (work.IsResumed)
-        {
-            work.Queue.Pause.Resume();
-        }
-
-        if (work.IsWake || work.Reads.Count > 0)
-        {
-            work.Queue.Pause.Wake();
-        }
-
-        if (work.Snapshot is not null && work.Queue is { IsFailed: false, Pause.Stage: PauseStage.None })
-        {
-            Install(work.Queue, work.Snapshot);
-        }
-    }
-
-    private void End(ApplyWork work)
-    {
-        var queue = work.Queue;
-        foreach (var read in work.Reads)
-        {
-            queue.WaitingReads.Enqueue(read, read.ReadIndex);
-        }
-
-        _reads.Answer(queue);
-        if (_taker.MaybeBegin(work, _isAside) is { } failure)
-        {
-            Fail(queue, failure);
-        }
-    }
-
-    private void Install(ApplyQueue queue, SnapshotMeta snapshot)
-    {
-        Invariant.Holds(snapshot.Last.Index >= queue.Applied.Index, snapshot.Last.Index, queue.Applied.Index);
-        using (var source = new GuardedSource(_snapshots.Open(queue.Host.Group, snapshot.Last)))
-        {
-            var thrown = MachineCall.Try((queue.Machine, source), static given => given.Machine.Install(given.source));
-            source.Fault.ThrowIfAny();
-            if (thrown is StorageFullException full && queue.Guarded is not null)
-            {
-                queue.Pause.InstallFailed(full);
-                return;
-            }
-
-            if (thrown is not null)
-            {
-                Fail(queue, $"the state machine failed to install {snapshot.Last}: {thrown.Message}", thrown);
-                return;
-            }
-
-            queue.SnapshotBytes = source.Files.Sum(file => file.LengthBytes);
-        }
-
-        queue.Pause.Installed();
-        queue.BytesSinceSnapshot = 0;
-        queue.Applied = snapshot.Last;
-        queue.TimeTicks = snapshot.TimeTicks;
-        queue.Configuration = snapshot.Configuration;
-        queue.LastSnapshotIndex = snapshot.Last.Index;
-        queue.CompleteSnapshotIndex = snapshot.Last.Index;
-        queue.RecordedSnapshotIndex = Math.Max(queue.RecordedSnapshotIndex, snapshot.Last.Index);
-        queue.Positions.RemoveTo(snapshot.Last.Index);
-        _snapshotWorker.Installed(queue, snapshot);
-        Report(queue, entries: 0, bytes: 0);
-    }
-
-    /// <summary>Returns the position behind the entries of the next step.</summary>
-    public static int StepEnd(ApplyWork work, out long bytes)
-    {
-        var first = work.Queue.Done;
-        var end = first;
-        bytes = 0;
-        while (end < work.Entries.Count && end - first < work.Queue.StepEntries && bytes < StepBytesMax)
-        {
-            bytes += work.Entries[end].SizeBytes;
-            end++;
-        }
-
-        return end;
-    }
-
-    private static void Pace(ApplyQueue queue, int entries, TimeSpan took)
-    {
-        if (took > _longStep)
-        {
-            queue.StepEntries = Math.Max(queue.StepEntries / 4, 1);
-        }
-        else if (took < _shortStep && entries >= queue.StepEntries)
-        {
-            queue.StepEntries = Math.Min(queue.StepEntries * 2, StepEntriesMax);
-        }
-    }
-
-    private void ApplyStep(ApplyQueue queue, ApplyWork work)
-    {
-        _commands.Clear();
-        _waiters.Clear();
-        var (first, end) = (queue.Done, StepEnd(work, out var bytes));
-        var last = work.Entries[end - 1];
-        Invariant.Holds(
-            work.Entries[first].Index == queue.Applied.Index + 1, work.Entries[first].Index, queue.Applied.Index);
-        _context.Begin(last.Index, last.TimeTicks);
-        for (var i = first; i < end; i++)
-        {
-            var entry = work.Entries[i];
-            if (entry.Kind == EntryKind.Command)
-            {
-                var command = CommandEnvelope.CommandOf(entry.Payload);
-                _commands.Add(new Command(entry.Id, entry.TimeTicks, command));
-                _waiters.Add(work.Waiters[i]);
-                _context.Add(isResultWanted: work.Waiters[i] is not null);
-            }
-            else if (entry.Kind == EntryKind.Configuration)
-            {
-                Invariant.Holds(ConfigurationCodec.TryDecode(entry.Payload.Span, out var configuration));
-                queue.Configuration = new ConfigurationEntry(entry.Index, configuration);
-            }
-        }
-
-        var begin = _clock.Now;
-        if (!TryApply(queue))
-        {
-            Refuse(work, RaftErrorCode.Poisoned, queue.Failure ?? Failed);
-            return;
-        }
-
-        Pace(queue, end - first, _clock.Now.Since(begin));
-        queue.BytesSinceSnapshot += bytes;
-        queue.Done = end;
-        queue.Applied = last.Id;
-        queue.TimeTicks = last.TimeTicks;
-        queue.Quiet.Applied(queue, bytes);
-        Answer(queue);
-        Report(queue, end - first, bytes);
-    }
-
-    private void Answer(ApplyQueue queue)
-    {
-        var refusal = queue.Refusal;
-        var hasSeveralCallers = _waiters is [PendingRequest, .., PendingRequest];
-        var gathering = hasSeveralCallers ? queue.Host.Mailbox.BeginGathering() : null;
-        for (var i = 0; i < _commands.Count; i++)
-        {
-            if (refusal is not null)
-            {
-                // The caller's session gets the result when it asks again.
-                _waiters[i]?.Fail(refusal.Code, RequestOutcome.Unknown, refusal.Reason, _completions);
-            }
-            else if (_waiters[i] is { } waiter)
-            {
-                _stages.Applied(waiter);
-                waiter.Settle(new ApplyResult(_commands[i].Position, _context.ResultOf(i)), _completions);
-            }
-        }
-
-        if (gathering is not null)
-        {
-            _completions.Enqueue(gathering);
-        }
-    }
-
-    /// <summary>
-    /// A state machine that throws or skips commands stops its own group on this store, and no other one.
-    /// </summary>
-    private bool TryApply(ApplyQueue queue)
-    {
-        _taken = 0;
-        var thrown = MachineCall.Try((queue.Machine, Worker: this), static given =>
-            given.Worker._taken = given.Machine.Apply(
-                given.Worker._context,
-                System.Runtime.InteropServices.CollectionsMarshal.AsSpan(given.Worker._commands)));
-        if (thrown is not null)
-        {
-            var index = queue.Applied.Index + 1;
-            Fail(queue, $"the state machine threw at or above index {index}: {thrown.Message}", thrown);
-        }
-        else if (_taken != _commands.Count)
-        {
-            Fail(
-                queue, $"the state machine applied {_taken} of {_commands.Count} commands above index "
-                + $"{queue.Applied.Index}; the others would be lost");
-        }
-
-        return !queue.IsFailed;
-    }
-
-    private void Fail(ApplyQueue queue, string reason, Exception? cause = null)
-    {
-        if (!queue.IsFailed)
-        {
-            queue.IsFailed = true;
-            queue.Failure = reason;
-            queue.Host.Mailbox.Complete(
-                queue.Host.Slot, (reason, cause), static (slot, failure) => slot.Failed(failure.reason, failure.cause));
-            FailWaiting(queue, RaftErrorCode.Poisoned, reason);
-        }
-    }
-
-    /// <summary>
-    /// Deletes the state machine of a deleted replica. No other replica of the group is created here before this is
-    /// reported.
-    /// </summary>
-    private void Delete(ApplyQueue queue)
-    {
-        queue.IsFailed = true;
-        FailWaiting(queue, RaftErrorCode.UnknownGroup, Gone);
-        var thrown = MachineCall.Try(
-            (_machines, queue.Host.Group), static given => given._machines.Delete(given.Group));
-        var warning = thrown is null
-            ? string.Empty
-            : $"group {queue.Host.Group}: the old data of its state machine could not be deleted: {thrown.Message}";
-        queue.Host.Mailbox.Complete(queue.Host.Slot, warning, static (slot, text) => slot.MachineDeleted(text));
-    }
-
-    private void Refuse(ApplyWork work, RaftErrorCode code, string reason)
-    {
-        // Earlier ones were answered.
-        for (var i = work.Queue.Done; i < work.Waiters.Count; i++)
-        {
-            work.Waiters[i]?.Fail(code, RequestOutcome.Unknown, reason, _completions);
-        }
-
-        foreach (var read in work.Reads)
-        {
-            read.Fail(code, RequestOutcome.NotApplied, reason, _completions);
-        }
-
-        work.SnapshotRequest?.Fail(code, RequestOutcome.NotApplied, reason, _completions);
-    }
-
-    // The entries stay in the log, and no longer use the budget.
-    private void Drop(ApplyWork work)
-    {
-        var queue = work.Queue;
-        var cause = queue.Pause.Cause;
-        var bytes = 0L;
-        for (var i = queue.Done; i < work.Entries.Count; i++)
-        {
-            bytes += work.Entries[i].SizeBytes;
-            work.Waiters[i]?.Fail(cause.Code, RequestOutcome.Unknown, cause.Reason, _completions);
-        }
-
-        if (queue.Done < work.Entries.Count)
-        {
-            Report(queue, work.Entries.Count - queue.Done, bytes);
-        }
-    }
-
-    private void FailReads(ApplyQueue queue, RaftErrorCode code, string reason)
-    {
-        while (queue.WaitingReads.TryDequeue(out var read, out _))
-        {
-            read.Fail(code, RequestOutcome.NotApplied, reason, _completions);
-        }
-    }
-
-    private void FailWaiting(ApplyQueue queue, RaftErrorCode code, string reason)
-    {
-        FailReads(queue, code, reason);
-        foreach (var request in queue.SnapshotRequests)
-        {
-            request.Fail(code, RequestOutcome.NotApplied, reason, _completions);
-        }
-
-        queue.SnapshotRequests.Clear();
-    }
-
-    private static void Report(ApplyQueue queue, int entries, long bytes) => queue.Host.Mailbox.Complete(
-        queue.Host.Slot,
-        (queue.Applied.Index, Entries: (long)entries, Bytes: bytes),
-        static (slot, applied) => slot.Applied(applied.Index, applied.Entries, applied.Bytes));
 }

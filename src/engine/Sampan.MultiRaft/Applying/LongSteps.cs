@@ -20,7 +20,7 @@ internal static class LongSteps
         }
 
         var isLong = work.IsLong || work.Snapshot is not null;
-        var end = machine.IsLarge ? ApplyWorker.StepEnd(work, out _) : 0;
+        var end = machine.IsLarge ? ApplySteps.StepEnd(work, out _) : 0;
         for (var i = queue.Done; i < end && !isLong; i++)
         {
             isLong = work.Entries[i] is { Kind: EntryKind.Command } entry

@@ -29,11 +29,10 @@ internal sealed class StoreWorkers
         LogWriter = new LogWriter(options, dependencies.Log, dependencies.Transport, Clock);
         LogReader = new LogReader(dependencies.Log);
         SnapshotWorker = new SnapshotWorker(options, dependencies, LogWriter, Clock);
+        ApplySteps MakeSteps(bool isAside) =>
+            new(options, dependencies, Clock, ProposalStages, SnapshotWorker, isAside);
         ApplyWorker Make(string name, TimeSpan delay = default) =>
-            new(name, options, dependencies, Clock, ProposalStages, SnapshotWorker, threads.ApplySlice)
-            {
-                Delay = delay,
-            };
+            new(name, Clock, MakeSteps, threads.ApplySlice) { Delay = delay };
         ApplyWorkers = new ApplyWorkers(
             [
                 .. Enumerable.Range(0, threads.ApplyWorkers)

@@ -14,4 +14,7 @@ internal sealed class ArrivalOrder
     /// Returns the time of the next arrival: <paramref name="wanted"/>, or the first later time that keeps the order.
     /// </summary>
     public Instant Next(Instant wanted) => _last = Instant.Max(wanted, _last.After(TimeSpan.FromTicks(1)));
+
+    /// <summary>Returns another stream that continues behind the arrivals so far.</summary>
+    public ArrivalOrder Copy() => new() { _last = _last };
 }

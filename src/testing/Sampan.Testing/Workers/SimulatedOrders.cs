@@ -4,8 +4,11 @@ namespace Sampan.Testing.Workers;
 internal sealed class SimulatedOrders
 {
     /// <summary>The order of what it adds to mailboxes.</summary>
-    public ArrivalOrder Posts { get; } = new();
+    public ArrivalOrder Posts { get; private init; } = new();
 
     /// <summary>The order of what it sends to other processes.</summary>
-    public ArrivalOrder Sends { get; } = new();
+    public ArrivalOrder Sends { get; private init; } = new();
+
+    /// <summary>Returns orders that continue behind the output so far, independently of these.</summary>
+    public SimulatedOrders Copy() => new() { Posts = Posts.Copy(), Sends = Sends.Copy() };
 }

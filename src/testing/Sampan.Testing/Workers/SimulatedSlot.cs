@@ -20,7 +20,7 @@ internal sealed class SimulatedSlot : IWorkerHandle
     public IWorker Worker { get; }
 
     /// <summary>The orders of its output.</summary>
-    public SimulatedOrders Orders { get; } = new();
+    public SimulatedOrders Orders { get; set; } = new();
 
     /// <summary>Whether it was woken since the start of its last round.</summary>
     public bool IsWoken { get; set; }
@@ -57,6 +57,9 @@ internal sealed class SimulatedSlot : IWorkerHandle
 
     /// <inheritdoc/>
     public void Deliver(Action delivery) => _process.Post(delivery);
+
+    /// <inheritdoc/>
+    void IWorkerHandle.Detach() => _thread.Detach(_process.Now);
 
     /// <inheritdoc/>
     public void Wake()

@@ -15,6 +15,10 @@ internal sealed class SimulatedThread
     private readonly SimulatedOrders _orders = new();
     private Instant _planned = Instant.Never;
     private SimulatedSlot? _current;
+    private Instant _roundStart;
+
+    // When the running round has left its call behind, and the orders of that call's output; null if it has not.
+    private (Instant At, SimulatedOrders Orders)? _detached;
     private ulong _plan;
     private int _next;
     private bool _isInRound;
@@ -57,7 +61,25 @@ internal sealed class SimulatedThread
         _slots.Find(slot => string.Equals(slot.Worker.Name, worker, StringComparison.Ordinal));
 
     /// <summary>Advances the local time within a round.</summary>
-    public void Spend(TimeSpan duration) => LocalTime = LocalTime.After(duration);
+    public void Spend(TimeSpan duration)
+    {
+        var slowAt = Instant.Max(LocalTime, _roundStart.After(_process.Watch.SlowCallLimit));
+        LocalTime = LocalTime.After(duration);
+        if (LocalTime > slowAt)
+        {
+            Detach(slowAt);
+        }
+    }
+
+    /// <summary>Lets the running worker leave its call behind, so that its next round can begin at this time.</summary>
+    public void Detach(Instant at)
+    {
+        if (_detached is null && _current is { Worker: IDetachableWorker worker } slot && worker.TryDetach())
+        {
+            _detached = (at, slot.Orders);
+            slot.Orders = slot.Orders.Copy();
+        }
+    }
 
     /// <summary>Pauses the thread.</summary>
     public void Pause(TimeSpan duration)
@@ -71,7 +93,7 @@ internal sealed class SimulatedThread
         slot => slot.Due = slot.Due > from && slot.Due != Instant.Never ? slot.Due.After(duration) : slot.Due);
 
     /// <summary>The orders of the running worker's output.</summary>
-    public SimulatedOrders Orders => _current?.Orders ?? _orders;
+    public SimulatedOrders Orders => _detached?.Orders ?? _current?.Orders ?? _orders;
 
     /// <summary>Schedules an event for the next round, if any worker can run.</summary>
     public void Plan()
@@ -147,6 +169,7 @@ internal sealed class SimulatedThread
         var start = _process.Timeline.Now;
         slot.IsWoken = false;
         _current = slot;
+        _roundStart = start;
         Begin();
         try
         {
@@ -165,8 +188,15 @@ internal sealed class SimulatedThread
             Leave();
         }
 
-        slot.EndedAt = LocalTime;
+        slot.EndedAt = Instant.Max(slot.EndedAt, LocalTime);
         Watch(slot, start);
+        if (_detached is { At: var detachedAt })
+        {
+            _detached = null;
+            slot.Due = Instant.Zero;
+            LocalTime = detachedAt;
+        }
+
         _process.RoundEnded?.Invoke();
     }
 
@@ -203,7 +233,7 @@ internal sealed class SimulatedThread
             start.After(_process.Watch.StallLimit),
             slot,
             () => _process.Alarm.WorkerStalled(slot.Worker.Name));
-        if (_slots.Count > 1)
+        if (_slots.Count > 1 && _detached is null)
         {
             slot.NotBefore = Instant.Max(slot.NotBefore, LocalTime);
             LocalTime = Instant.Min(LocalTime, noticed);

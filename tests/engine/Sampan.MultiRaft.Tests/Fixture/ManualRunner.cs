@@ -67,6 +67,13 @@ internal sealed class ManualRunner : IWorkerRunner
     /// <summary>The duration of a worker's longest round so far.</summary>
     public TimeSpan Longest(string worker) => _longest.GetValueOrDefault(worker);
 
+    /// <summary>The number of calls that its workers have left behind.</summary>
+    public int Detachments => _handles.Sum(handle => handle.Detachments);
+
+    /// <summary>Does what the watchdog does during a slow call. The worker can then run inside that call.</summary>
+    public bool TryDetach(string worker) =>
+        _handles.Single(handle => string.Equals(handle.Name, worker, StringComparison.Ordinal)).TryDetach();
+
     /// <summary>Pauses a worker. Its input waits.</summary>
     public void Hold(string worker) => _held.Add(worker);
 
@@ -96,7 +103,23 @@ internal sealed class ManualRunner : IWorkerRunner
 
         public int Calls { get; private set; }
 
+        public int Detachments { get; private set; }
+
         public void Wake() => _woken = true;
+
+        void IWorkerHandle.Detach() => TryDetach();
+
+        public bool TryDetach()
+        {
+            if (worker is not IDetachableWorker detachable || !detachable.TryDetach())
+            {
+                return false;
+            }
+
+            Detachments++;
+            Wake();
+            return true;
+        }
 
         public bool RunIfDue(Instant now)
         {

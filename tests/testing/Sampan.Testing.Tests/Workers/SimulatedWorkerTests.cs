@@ -25,6 +25,27 @@ public sealed class SimulatedWorkerTests
     }
 
     [Fact]
+    public void A_worker_that_leaves_a_slow_call_behind_continues_before_that_call_ends()
+    {
+        SlowSyncs(500);
+        _process.Runner.Add(
+            new DetachableWorker(number =>
+            {
+                if (number == 1)
+                {
+                    _files.SyncDirectory("/");
+                }
+
+                _process.Post(() => _told.Add($"round {number}"));
+            }),
+            "one");
+        Run(untilMilliseconds: 60);
+        Assert.Contains("round 2", _told, StringComparer.Ordinal);
+        Run(untilMilliseconds: 600);
+        Assert.Equal(["round 2", "a slow", "a stalled", "round 1"], _told);
+    }
+
+    [Fact]
     public void Workers_of_a_thread_take_turns_and_are_not_called_without_reason()
     {
         Add("one", "a", number => number < 3 ? Instant.Zero : Instant.Never);
@@ -451,6 +472,21 @@ public sealed class SimulatedWorkerTests
         public string Name => name;
 
         public Instant RunOnce() => call(++_calls);
+    }
+
+    private sealed class DetachableWorker(Action<int> call) : IDetachableWorker
+    {
+        private int _calls;
+
+        public string Name => "a";
+
+        public bool TryDetach() => true;
+
+        public Instant RunOnce()
+        {
+            call(++_calls);
+            return Instant.Never;
+        }
     }
 
     private sealed class Completion(Action action) : ICompletion
