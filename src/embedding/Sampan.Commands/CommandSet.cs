@@ -170,13 +170,6 @@ public sealed class CommandSet<TState>
         : _nulls.Find(command) is { } path ? $"{path} of the command \"{type.Text}\" is null; it must have a value"
         : null;
 
-    /// <summary>Returns the <see cref="CommandHash"/> of a command that was encoded before.</summary>
-    internal (UInt128 Hash, UInt128? Earlier) HashOf(IStateCommand<TState> command)
-    {
-        var type = Find(command.GetType(), nameof(Command));
-        return CommandHash.Of(type, _requests.Write(command, type.Json.Type, refusesLoss: false));
-    }
-
     /// <summary>Encodes a query.</summary>
     internal byte[] Encode(IStateQuery<TState> query, bool refusesLoss = false)
     {

@@ -1,19 +1,11 @@
 namespace Sampan;
 
 /// <summary>
-/// A state on disk that finds its records by their keys. The store then keeps no copy of them in memory, so only the
-/// disk limits the number of command IDs. Both methods return only what <see cref="IDurableState.Commit"/> has stored.
+/// A state on disk that finds a record by its key. The store then keeps no copy of the command IDs and their results in
+/// memory, but only 8 bytes for each ID.
 /// </summary>
 public interface IIndexedState : IDurableState
 {
-    /// <summary>Returns the value of a record; null if there is none.</summary>
+    /// <summary>Returns the value of a record that <see cref="IDurableState.Commit"/> has stored, or null.</summary>
     byte[]? ReadRecord(long key);
-
-    /// <summary>
-    /// Returns the records from a key on, in ascending order of their signed keys. The store often reads only the first
-    /// ones.
-    /// </summary>
-    IEnumerable<(long Key, byte[] Value)> ReadRecordsFrom(long firstKey);
-
-    IEnumerable<(long Key, byte[] Value)> IDurableState.ReadRecords() => ReadRecordsFrom(long.MinValue);
 }

@@ -105,8 +105,8 @@ public abstract class RocksState(long memoryBytes = 64 * 1024 * 1024) : IAtomicS
     byte[]? IIndexedState.ReadRecord(long key) => Keys.Get(StoredKeys.OfRecord(key));
 
     /// <inheritdoc/>
-    IEnumerable<(long Key, byte[] Value)> IIndexedState.ReadRecordsFrom(long firstKey) =>
-        Keys.Scan(StoredKeys.RecordsFrom(firstKey)).Select(pair => (StoredKeys.RecordOf(pair.Key), pair.Value));
+    IEnumerable<(long Key, byte[] Value)> IDurableState.ReadRecords() =>
+        Keys.Scan(StoredKeys.AllRecords).Select(pair => (StoredKeys.RecordOf(pair.Key), pair.Value));
 
     /// <inheritdoc/>
     StateDigest? IColumnDigests.TryDigest()

@@ -93,8 +93,7 @@ public abstract class SqliteState(string fileName = "state.db") : IAtomicState, 
     byte[]? IIndexedState.ReadRecord(long key) => Database.Records.Read(key);
 
     /// <inheritdoc/>
-    IEnumerable<(long Key, byte[] Value)> IIndexedState.ReadRecordsFrom(long firstKey) =>
-        Database.Records.ReadFrom(firstKey);
+    IEnumerable<(long Key, byte[] Value)> IDurableState.ReadRecords() => Database.Records.ReadAll();
 
     /// <inheritdoc/>
     StateDigest? IColumnDigests.TryDigest() => TableDigests.SizeOf(Database.Connection) <= IColumnDigests.SmallBytes

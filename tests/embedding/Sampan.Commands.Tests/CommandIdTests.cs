@@ -99,10 +99,11 @@ public sealed class CommandIdTests
     [Fact]
     public void The_hash_of_release_04_is_offered_only_if_no_other_command_has_it()
     {
-        var commands = new CommandSet<Bank>().Command<LaterOrder>("pay");
         var order = new LaterOrder([], []);
-        Assert.Equal(HashOf(new PlainOrder([], [], 1, "EUR", [])), commands.HashOf(order).Earlier);
-        Assert.Null(commands.HashOf(order with { Count = 0 }).Earlier);
+        var (type, json) = Describe(order);
+        Assert.True(CommandHash.Of(type, json).HasEarlier);
+        Assert.Equal(HashOf(new PlainOrder([], [], 1, "EUR", [])), CommandHash.EarlierOf(type, json));
+        Assert.False(CommandHash.Of(type, Describe(order with { Count = 0 }).Json).HasEarlier);
     }
 
     [Theory]
@@ -113,14 +114,27 @@ public sealed class CommandIdTests
         message,
         Assert.ThrowsAny<ArgumentException>(() => new CommandId(value, TimeSpan.FromSeconds(seconds))).Message);
 
+    private static (StoredType Type, ReadOnlyMemory<byte> Json) Describe<T>(T command)
+        where T : IStateCommand<Bank>
+    {
+        var commands = new CommandSet<Bank>().Command<T>("pay");
+        return (commands.Find(typeof(T), "Command"), RequestFormat.JsonOf(commands.Encode(command)));
+    }
+
     private static UInt128 HashOf<T>(T command)
-        where T : IStateCommand<Bank> => new CommandSet<Bank>().Command<T>("pay").HashOf(command).Hash;
+        where T : IStateCommand<Bank>
+    {
+        var (type, json) = Describe(command);
+        return CommandHash.Of(type, json).Hash;
+    }
 
     private static byte[] Encode(long amount, CommandId? id)
     {
         var command = new Bank.Deposit("ann", amount);
         var bytes = TestMachine.Commands.Encode(command).ToArray();
-        return id is null ? bytes : RequestFormat.AddId(bytes, id, TestMachine.Commands.HashOf(command).Hash);
+        var type = TestMachine.Commands.Find(command.GetType(), "Command");
+        var (hash, _) = CommandHash.Of(type, RequestFormat.JsonOf(bytes));
+        return id is null ? bytes : RequestFormat.AddId(bytes, id, hash);
     }
 
     private ReadOnlyMemory<byte> Send(long amount, CommandId? id)

@@ -1,5 +1,7 @@
 using System.Buffers.Binary;
+using System.Runtime.InteropServices;
 using System.Security.Cryptography;
+using System.Text;
 using System.Text.Json;
 using Sampan.Base;
 using Sampan.Shapes;
@@ -16,7 +18,7 @@ namespace Sampan.Json;
 /// </remarks>
 internal sealed class CommandHash
 {
-    private readonly ByteWriter _writer = new();
+    private readonly ByteWriter _writer = new(256);
     private readonly StoredType _type;
     private readonly bool _omitsInitial;
     private bool _hasOmittedInitial;
@@ -30,59 +32,61 @@ internal sealed class CommandHash
 
     /// <summary>Returns the hash of a command whose enums are written as names.</summary>
     /// <returns>
-    /// The hash, and the one under which release 0.4 has stored the same command, if that is another one. That release
-    /// omitted <c>0</c>, <c>false</c> and <c>null</c> instead of initial values. Where these are data, its hash also
-    /// fits a different command, and is not returned.
+    /// The hash, and whether release 0.4 has stored the same command under another one. That release omitted <c>0</c>,
+    /// <c>false</c> and <c>null</c> instead of initial values. Where these are data, its hash also fits a different
+    /// command, and does not count.
     /// </returns>
-    public static (UInt128 Hash, UInt128? Earlier) Of(StoredType type, byte[] json)
+    public static (UInt128 Hash, bool HasEarlier) Of(StoredType type, ReadOnlyMemory<byte> json)
     {
-        using var document = JsonDocument.Parse(json, new() { MaxDepth = JsonContract.DepthMax });
         var current = new CommandHash(type, omitsInitial: true);
-        var hash = current.Compute(document.RootElement);
-        return current is { _hasOmittedInitial: true, _hasKeptDefault: false }
-            ? (hash, new CommandHash(type, omitsInitial: false).Compute(document.RootElement))
-            : (hash, null);
+        return (current.Compute(json), current._hasOmittedInitial && !current._hasKeptDefault);
     }
 
-    private UInt128 Compute(JsonElement command)
+    /// <summary>Returns the hash of release 0.4.</summary>
+    public static UInt128 EarlierOf(StoredType type, ReadOnlyMemory<byte> json) =>
+        new CommandHash(type, omitsInitial: false).Compute(json);
+
+    private UInt128 Compute(ReadOnlyMemory<byte> json)
     {
+        using var document = JsonDocument.Parse(json, new() { MaxDepth = JsonContract.DepthMax });
         _writer.Bytes(_type.Name);
-        if (command.ValueKind == JsonValueKind.Object)
+        if (document.RootElement.ValueKind == JsonValueKind.Object)
         {
-            WriteProperties(command, _type.Shape.Root, isCommand: true);
+            WriteProperties(document.RootElement, _type.Shape.Root, isCommand: true);
         }
         else
         {
-            Write(command, _type.Shape.Root);
+            Write(document.RootElement, _type.Shape.Root);
         }
 
-        return BinaryPrimitives.ReadUInt128LittleEndian(SHA256.HashData(_writer.Written));
+        Span<byte> hash = stackalloc byte[SHA256.HashSizeInBytes];
+        SHA256.HashData(_writer.Written, hash);
+        return BinaryPrimitives.ReadUInt128LittleEndian(hash);
     }
 
-    private bool IsDefault(JsonProperty property)
+    private bool IsDefault(string name, ReadOnlySpan<byte> value)
     {
-        if (_type.Json.Properties.FirstOrDefault(one => property.NameEquals(one.Name)) is not { } declared)
+        var isNull = value.SequenceEqual("null"u8);
+        if (!isNull && !value.SequenceEqual("0"u8) && !value.SequenceEqual("false"u8))
         {
             return false;
         }
 
-        if (!declared.PropertyType.IsValueType || Nullable.GetUnderlyingType(declared.PropertyType) is not null)
-        {
-            return property.Value.ValueKind == JsonValueKind.Null;
-        }
-
-        return property.Value.GetRawText() is "0" or "false";
+        return _type.Json.Properties.FirstOrDefault(one => string.Equals(one.Name, name, StringComparison.Ordinal))
+                is { PropertyType: var declared }
+            && isNull == (!declared.IsValueType || Nullable.GetUnderlyingType(declared) is not null);
     }
 
-    private bool Omits(JsonProperty property, TypeShape owner, bool isCommand)
+    private bool Omits(string name, JsonElement value, TypeShape owner, bool isCommand)
     {
-        var isDefault = isCommand && IsDefault(property);
-        if (!_omitsInitial || owner.Initial?.GetValueOrDefault(property.Name) is not { } initial)
+        var json = JsonMarshal.GetRawUtf8Value(value);
+        var isDefault = isCommand && IsDefault(name, json);
+        if (!_omitsInitial || owner.Initial?.GetValueOrDefault(name) is not { } initial)
         {
             return isDefault;
         }
 
-        var isInitial = string.Equals(property.Value.GetRawText(), initial, StringComparison.Ordinal);
+        var isInitial = json.SequenceEqual(Encoding.UTF8.GetBytes(initial));
         _hasOmittedInitial |= isInitial && !isDefault;
         _hasKeptDefault |= isDefault && !isInitial;
         return isInitial;
@@ -97,12 +101,15 @@ internal sealed class CommandHash
     private void WriteProperties(JsonElement value, TypeShape declared, bool isCommand)
     {
         var owner = DerivedOf(value, declared);
-        var kept = value.EnumerateObject().Where(property => !Omits(property, owner, isCommand));
-        foreach (var property in kept.OrderBy(property => property.Name, StringComparer.Ordinal))
+        var properties = value.EnumerateObject().Select(property => (property.Name, property.Value));
+        foreach (var (name, part) in properties.OrderBy(property => property.Name, StringComparer.Ordinal))
         {
-            _writer.Byte((byte)':');
-            _writer.Text(property.Name);
-            Write(property.Value, _type.Shape[owner.Properties?.GetValueOrDefault(property.Name) ?? owner.Element]);
+            if (!Omits(name, part, owner, isCommand))
+            {
+                _writer.Byte((byte)':');
+                _writer.Text(name);
+                Write(part, _type.Shape[owner.Properties?.GetValueOrDefault(name) ?? owner.Element]);
+            }
         }
 
         _writer.Byte((byte)'}');

@@ -37,15 +37,14 @@ internal sealed class StreamClient<TState>(CommandSet<TState> commands, CommandS
         }
 
         Memory<byte> bytes;
-        byte[]? earlier = null;
+        var hasEarlier = false;
         try
         {
             bytes = commands.Encode(command, refusesLoss: true);
             if (id is not null)
             {
-                var hashes = commands.HashOf(command);
-                earlier = hashes.Earlier is { } hash ? RequestFormat.AddId(bytes.Span, id, hash) : null;
-                bytes = RequestFormat.AddId(bytes.Span, id, hashes.Hash);
+                (var hash, hasEarlier) = CommandHash.Of(TypeOf(command), RequestFormat.JsonOf(bytes));
+                bytes = RequestFormat.AddId(bytes.Span, id, hash);
             }
         }
         catch (Exception thrown) when (UserCode.MayThrow(thrown))
@@ -54,8 +53,12 @@ internal sealed class StreamClient<TState>(CommandSet<TState> commands, CommandS
         }
 
         var outcome = AddAsync<TResult>(bytes, term, cancellation);
-        return new(earlier is null ? outcome : CompareAgainAsync(outcome, earlier, term, cancellation));
+        return hasEarlier && id is not null
+            ? new(CompareAgainAsync(outcome, (TypeOf(command), bytes, id), term, cancellation))
+            : new(outcome);
     }
+
+    private StoredType TypeOf(IStateCommand<TState> command) => commands.Find(command.GetType(), "Command");
 
     private Task<TResult> AddAsync<TResult>(Memory<byte> bytes, ulong? term, CancellationToken cancellation)
     {
@@ -66,7 +69,10 @@ internal sealed class StreamClient<TState>(CommandSet<TState> commands, CommandS
 
     // The group can remember the same command under its earlier hash.
     private async Task<TResult> CompareAgainAsync<TResult>(
-        Task<TResult> first, byte[] earlier, ulong? term, CancellationToken cancellation)
+        Task<TResult> first,
+        (StoredType Type, ReadOnlyMemory<byte> Bytes, CommandId Id) sent,
+        ulong? term,
+        CancellationToken cancellation)
     {
         try
         {
@@ -74,6 +80,8 @@ internal sealed class StreamClient<TState>(CommandSet<TState> commands, CommandS
         }
         catch (RaftException conflict) when (conflict.Code == RaftErrorCode.IdConflict)
         {
+            var hash = CommandHash.EarlierOf(sent.Type, RequestFormat.JsonOf(sent.Bytes));
+            var earlier = RequestFormat.AddId(RequestFormat.WithoutId(sent.Bytes.Span), sent.Id, hash);
             return await AddAsync<TResult>(earlier, term, cancellation).ConfigureAwait(false);
         }
     }

@@ -271,7 +271,7 @@ internal sealed class DiskStorage<TState> : IStateStorage, IDiskStorage
     {
         using var other = (IDurableState)new TState();
         other.Open(_contextOf(directory));
-        return RecordHead.Decode(RecordReader.ReadStored(other, RecordHead.Key)).Index;
+        return StateRecords.ReadHead(other).Index;
     }
 
     // A commit that has failed can still have taken effect. A wrong state only waits for its replacement.
@@ -379,7 +379,7 @@ internal sealed class DiskStorage<TState> : IStateStorage, IDiskStorage
     {
         _folder.DurableIndex = records.Index;
         _timeTicks = Math.Max(_timeTicks, records.TimeTicks);
-        _parts.Trust.ObjectBytes = records.CopyBytes;
+        _parts.Trust.ObjectBytes = records.MemoryBytes;
     }
 
     // The engine refuses the entry while a member runs a release that cannot apply it.

@@ -17,7 +17,6 @@ internal sealed class StateRecords : ISessionStorage
     private readonly IDurableState _state;
     private readonly SessionTable _sessions;
     private readonly ResultTotals _results;
-    private readonly RecordReader _stored;
     private readonly StoredIds _ids;
 
     // The records that the next commit deletes, and the order of the last session that is stored as it is.
@@ -32,21 +31,21 @@ internal sealed class StateRecords : ISessionStorage
         _state = state;
         _sessions = sessions;
         _results = results;
-        _stored = new RecordReader(state);
-        var head = RecordHead.Decode(_stored.Find(RecordHead.Key));
+        var head = ReadHead(state);
         Index = head.Index;
         TimeTicks = head.TimeTicks;
-        _ids = new StoredIds(_stored, head.TimeTicks, seed: head.Index);
+        _ids = new StoredIds(state) { Quota = head.Sessions is null ? null : new IdQuota() };
         results.Decode(head.Results.Span);
         sessions.Storage = this;
+        var positive = LoadIds();
         if (head.Sessions is { } encoded)
         {
             sessions.Decode(encoded);
-            LoadLimitedIds(head.TimeTicks);
+            positive.ForEach(MoveIds);
         }
         else
         {
-            sessions.Restore(_stored.From(RecordHead.Key + 1).Select(DecodeSession));
+            sessions.Restore(positive.Select(DecodeSession));
             _storedOrder = sessions.LatestFirst.FirstOrDefault()?.Order ?? 0;
         }
     }
@@ -60,14 +59,19 @@ internal sealed class StateRecords : ISessionStorage
     /// <inheritdoc/>
     public ICommandIds Ids => _ids;
 
-    /// <inheritdoc cref="RecordReader.CopyBytes"/>
-    public long CopyBytes => _stored.CopyBytes;
+    /// <inheritdoc cref="StoredIds.MemoryBytes"/>
+    public long MemoryBytes => _ids.MemoryBytes;
 
     /// <summary>Whether the group has outgrown format 1.</summary>
     public bool NeedsExpansion =>
         _ids.Quota is { } quota && (quota.Bytes >= ExpandIdBytes || _sessionBytes >= ExpandSessionBytes);
 
     private bool IsExpanded => _ids.Quota is null;
+
+    /// <summary>Reads the record 0 of a state, or throws an <see cref="InvalidDataException"/>.</summary>
+    public static RecordHead ReadHead(IDurableState state) => RecordHead.Decode(state is IIndexedState indexed
+        ? indexed.ReadRecord(RecordHead.Key)
+        : state.ReadRecords().Where(one => one.Key == RecordHead.Key).Select(one => one.Value).FirstOrDefault());
 
     /// <summary>Describes a record that cannot be read.</summary>
     public static InvalidDataException Damaged(long key) => new($"The record {key} of the state is damaged.");
@@ -101,9 +105,7 @@ internal sealed class StateRecords : ISessionStorage
         }
 
         changes[RecordHead.Key] = new RecordHead(index, timeTicks, sessions, _results.Encode()).Encode();
-        (long, byte[]?)[] records = [.. changes.Select(change => (change.Key, change.Value))];
-        _state.Commit(records);
-        _stored.Committed(records);
+        _state.Commit([.. changes.Select(change => (change.Key, change.Value))]);
         Index = index;
         TimeTicks = timeTicks;
     }
@@ -114,7 +116,7 @@ internal sealed class StateRecords : ISessionStorage
     /// </summary>
     public void RequireStored()
     {
-        if (!_isProven && RecordHead.Decode(RecordReader.ReadStored(_state, RecordHead.Key)).Index != Index)
+        if (!_isProven && ReadHead(_state).Index != Index)
         {
             throw new InvalidOperationException(
                 $"{_state.GetType().Name}.ReadRecords does not return the records that Commit has just stored.");
@@ -145,23 +147,29 @@ internal sealed class StateRecords : ISessionStorage
         _storedOrder = _sessions.LatestFirst.FirstOrDefault()?.Order ?? _storedOrder;
     }
 
-    // Release 0.4 has stored the IDs of each commit together, under a positive key. The next commit moves them.
-    private void LoadLimitedIds(long timeTicks)
+    // Returns the records with positive keys.
+    private List<(long Key, byte[] Value)> LoadIds()
     {
-        var quota = new IdQuota();
-        var moved = new List<KeptId>();
-        foreach (var (key, value) in _stored.From(long.MinValue).Where(record => record.Key != RecordHead.Key))
+        var positive = new List<(long Key, byte[] Value)>();
+        foreach (var (key, value) in _state.ReadRecords())
         {
-            var ids = StoredIds.Decode(key, value).FindAll(kept => kept.EndTicks >= timeTicks);
-            ids.ForEach(quota.Add);
-            if (key > RecordHead.Key)
+            if (key < RecordHead.Key)
             {
-                moved.AddRange(ids);
-                _ended.Add(key);
+                _ids.Load(key, value);
+            }
+            else if (key > RecordHead.Key)
+            {
+                positive.Add((key, value));
             }
         }
 
-        moved.ForEach(_ids.Add);
-        _ids.Quota = quota;
+        return positive;
+    }
+
+    // Release 0.4 has stored IDs under positive keys, which sessions need. The next commit moves them.
+    private void MoveIds((long Key, byte[] Value) record)
+    {
+        StoredIds.Decode(record.Key, record.Value).FindAll(kept => kept.EndTicks >= TimeTicks).ForEach(_ids.Add);
+        _ended.Add(record.Key);
     }
 }

@@ -1,6 +1,4 @@
-using System.Buffers.Binary;
-using System.Security.Cryptography;
-using System.Text;
+using System.Runtime.InteropServices;
 using Sampan.Base;
 using Sampan.Json;
 using Sampan.Sessions;
@@ -8,24 +6,33 @@ using Sampan.Sessions;
 namespace Sampan.Durability;
 
 /// <summary>
-/// The IDs of a state on disk. Each is in the record whose negative key is its hash, and only those since the last
-/// commit are in memory. Only the thread that applies commands uses it.
+/// The IDs of a state on disk. They are appended to records with negative keys, and an index in memory finds them. So a
+/// new ID reads nothing, and writes no page of its own. Only the thread that applies commands uses it.
 /// </summary>
-internal sealed class StoredIds(RecordReader stored, long timeTicks, ulong seed) : ICommandIds
+internal sealed class StoredIds(IDurableState state) : ICommandIds
 {
-    // Each commit looks for expired records. It reads two for each one that it adds, so at most half are expired.
-    private const int SweptPerAdded = 2;
-    private const int SweptMin = 16;
+    // A retry reads one record, and a commit writes the last one again.
+    private const int RecordBytes = 8 * 1024;
 
-    private readonly Dictionary<long, List<KeptId>> _changed = [];
-    private (string? Id, long Key, List<KeptId> Ids) _lastFound = (null, 0, []);
-    private long _timeTicks = timeTicks;
+    // A commit deletes so many expired records, and one more for each that it writes.
+    private const int DeletedMax = 256;
 
-    // A store that often restarts must not always sweep the same records.
-    private long _sweptKey = (long)Hash64.Join(seed, 0) | long.MinValue;
+    private readonly IdRecords _stored = new(state);
+    private readonly IdIndex _index = new();
+    private readonly Dictionary<uint, List<KeptId>> _changed = [];
+
+    // All records except the last one, by the end of their latest retention.
+    private readonly PriorityQueue<uint, long> _byEnd = new();
+    private List<KeptId> _last = [];
+    private uint _lastNumber;
+    private int _lastBytes = RecordBytes;
+    private long _timeTicks;
 
     /// <summary>The limit of records of format 1; null if they have none.</summary>
     public IdQuota? Quota { get; set; }
+
+    /// <summary>The memory of the IDs.</summary>
+    public long MemoryBytes => _stored.CopyBytes + (_index.Count * sizeof(ulong));
 
     /// <summary>Decodes a record with IDs, or throws an <see cref="InvalidDataException"/>.</summary>
     public static List<KeptId> Decode(long key, byte[] value)
@@ -34,6 +41,22 @@ internal sealed class StoredIds(RecordReader stored, long timeTicks, ulong seed)
         _ = reader.Int64();
         var ids = KeptId.ReadAll(ref reader);
         return reader.IsComplete ? ids : throw StateRecords.Damaged(key);
+    }
+
+    /// <summary>Takes a stored record with a negative key, before the first new ID.</summary>
+    public void Load(long key, byte[] value)
+    {
+        var number = checked((uint)-key);
+        var ids = Decode(key, value);
+        foreach (var kept in ids)
+        {
+            _index.Add(HashOf(kept.Id), number);
+            Quota?.Add(kept);
+        }
+
+        _stored.Set(key, value);
+        _byEnd.Enqueue(number, EndOf(ids));
+        _lastNumber = Math.Max(_lastNumber, number);
     }
 
     /// <inheritdoc/>
@@ -46,11 +69,14 @@ internal sealed class StoredIds(RecordReader stored, long timeTicks, ulong seed)
     /// <inheritdoc/>
     public byte[]? FindResult(IdClaim claim)
     {
-        foreach (var kept in Find(claim.Id))
+        foreach (var number in _index.Find(HashOf(claim.Id)))
         {
-            if (kept.EndTicks >= _timeTicks && string.Equals(kept.Id, claim.Id, StringComparison.Ordinal))
+            foreach (var kept in Read(number))
             {
-                return kept.ResultFor(claim);
+                if (kept.EndTicks >= _timeTicks && string.Equals(kept.Id, claim.Id, StringComparison.Ordinal))
+                {
+                    return kept.ResultFor(claim);
+                }
             }
         }
 
@@ -60,61 +86,64 @@ internal sealed class StoredIds(RecordReader stored, long timeTicks, ulong seed)
     /// <inheritdoc/>
     public void Add(KeptId kept)
     {
-        var ids = Find(kept.Id);
-        ids.RemoveAll(other => other.EndTicks < _timeTicks);
-        ids.Add(kept);
-        _changed[_lastFound.Key] = ids;
+        if (_lastBytes >= RecordBytes)
+        {
+            BeginRecord();
+        }
+
+        _last.Add(kept);
+        _lastBytes += kept.SizeBytes;
+        _changed[_lastNumber] = _last;
+        _index.Add(HashOf(kept.Id), _lastNumber);
         Quota?.Add(kept);
     }
 
     /// <summary>Adds the records that have changed or expired since the last call.</summary>
     public void TakeChanges(SortedDictionary<long, byte[]?> records, long timeTicks)
     {
-        Sweep(records, timeTicks);
-        foreach (var (key, ids) in _changed)
+        for (var left = DeletedMax + _changed.Count; left > 0 && IsExpired(timeTicks); left--)
+        {
+            var number = _byEnd.Dequeue();
+            Read(number).ForEach(kept => _index.Remove(HashOf(kept.Id), number));
+            _changed.Remove(number);
+            _stored.Set(-number, records[-number] = null);
+        }
+
+        foreach (var (number, ids) in _changed)
         {
             var writer = new ByteWriter();
-            writer.Int64(ids.Max(kept => kept.EndTicks));
+            writer.Int64(EndOf(ids));
             KeptId.WriteAll(writer, ids);
-            records[key] = writer.Finish();
+            _stored.Set(-number, records[-number] = writer.Finish());
         }
 
         _changed.Clear();
-        _lastFound = (null, 0, []);
     }
 
-    private void Sweep(SortedDictionary<long, byte[]?> records, long timeTicks)
+    private static long EndOf(List<KeptId> ids) => ids.Max(kept => kept.EndTicks);
+
+    // The seed of this hash is random, so callers cannot choose IDs that collide. No result depends on it.
+    private static uint HashOf(string id)
     {
-        var left = SweptMin + (SweptPerAdded * _changed.Count);
-        foreach (var (key, value) in stored.From(_sweptKey).TakeWhile(record => record.Key < 0))
-        {
-            if (left-- == 0)
-            {
-                _sweptKey = key;
-                return;
-            }
-
-            if (new ByteReader(value).Int64() < timeTicks)
-            {
-                records[key] = null;
-            }
-        }
-
-        _sweptKey = long.MinValue;
+        var hash = default(HashCode);
+        hash.AddBytes(MemoryMarshal.AsBytes(id.AsSpan()));
+        return (uint)hash.ToHashCode();
     }
 
-    // Callers choose the IDs, so the hash must be one whose collisions they cannot choose.
-    private List<KeptId> Find(string id)
+    private bool IsExpired(long timeTicks) => _byEnd.TryPeek(out _, out var endTicks) && endTicks < timeTicks;
+
+    private List<KeptId> Read(uint number) =>
+        _changed.GetValueOrDefault(number) ?? Decode(-number, _stored.Read(-number));
+
+    private void BeginRecord()
     {
-        if (!string.Equals(_lastFound.Id, id, StringComparison.Ordinal))
+        if (_last.Count > 0)
         {
-            Span<byte> hash = stackalloc byte[SHA256.HashSizeInBytes];
-            SHA256.HashData(Encoding.Latin1.GetBytes(id), hash);
-            var key = BinaryPrimitives.ReadInt64LittleEndian(hash) | long.MinValue;
-            var ids = _changed.GetValueOrDefault(key) ?? (stored.Find(key) is { } value ? Decode(key, value) : []);
-            _lastFound = (id, key, ids);
+            _byEnd.Enqueue(_lastNumber, EndOf(_last));
         }
 
-        return _lastFound.Ids;
+        _last = [];
+        _lastNumber = checked(_lastNumber + 1);
+        _lastBytes = 0;
     }
 }

@@ -15,24 +15,24 @@ internal static class StoredKeys
     /// <summary>All keys of the application.</summary>
     public static KeyRange AllData => KeyRange.Prefix(OfData([]));
 
+    /// <summary>All records.</summary>
+    public static KeyRange AllRecords => KeyRange.Prefix(new[] { Record });
+
     /// <summary>Encodes a key of the application.</summary>
     public static byte[] OfData(ReadOnlySpan<byte> key) => [Data, .. key];
 
     /// <summary>Decodes it.</summary>
     public static byte[] DataOf(byte[] stored) => stored[1..];
 
-    /// <summary>Encodes the key of a record: big-endian with the sign inverted, so that the order stays.</summary>
+    /// <summary>Encodes the key of a record.</summary>
     public static byte[] OfRecord(long key)
     {
         var stored = new byte[1 + sizeof(long)];
         stored[0] = Record;
-        BinaryPrimitives.WriteInt64BigEndian(stored.AsSpan(1), key ^ long.MinValue);
+        BinaryPrimitives.WriteInt64BigEndian(stored.AsSpan(1), key);
         return stored;
     }
 
     /// <summary>Decodes it.</summary>
-    public static long RecordOf(byte[] stored) => BinaryPrimitives.ReadInt64BigEndian(stored.AsSpan(1)) ^ long.MinValue;
-
-    /// <summary>The records from a key on.</summary>
-    public static KeyRange RecordsFrom(long key) => KeyRange.Between(OfRecord(key), OfData([]));
+    public static long RecordOf(byte[] stored) => BinaryPrimitives.ReadInt64BigEndian(stored.AsSpan(1));
 }

@@ -25,11 +25,10 @@ internal sealed class RecordTable(SqliteConnection connection) : IDisposable
         return value;
     }
 
-    /// <inheritdoc cref="IIndexedState.ReadRecordsFrom"/>
-    public IEnumerable<(long Key, byte[] Value)> ReadFrom(long firstKey)
+    /// <inheritdoc cref="IDurableState.ReadRecords"/>
+    public IEnumerable<(long Key, byte[] Value)> ReadAll()
     {
-        using var rows = new OwnStatement(connection, $"SELECT key, value FROM {Name} WHERE key >= ? ORDER BY key");
-        rows.Bind(1, firstKey);
+        using var rows = new OwnStatement(connection, $"SELECT key, value FROM {Name}");
         while (rows.Step())
         {
             yield return (raw.sqlite3_column_int64(rows.Handle, 0), raw.sqlite3_column_blob(rows.Handle, 1).ToArray());

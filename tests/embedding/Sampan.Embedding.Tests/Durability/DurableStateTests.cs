@@ -7,7 +7,9 @@ using Microsoft.Extensions.Logging;
 using Sampan.Backups;
 using Sampan.Composition;
 using Sampan.Hosts;
+using Sampan.Json;
 using Sampan.MultiRaft.Abstractions;
+using Sampan.Sessions;
 using Sampan.TestSupport;
 
 namespace Sampan.Embedding.Tests.Durability;
@@ -241,6 +243,26 @@ public sealed class DurableStateTests : IDisposable
         Assert.Equal(RaftErrorCode.IdConflict, conflict.Code);
         Assert.Equal("21", serializer.LastRead);
         Assert.Throws<InvalidOperationException>(() => new CommandSet<Counter>(serializer));
+    }
+
+    [Fact]
+    public async Task A_retry_finds_the_ID_that_release_04_has_stored()
+    {
+        await using var cluster = await StartClusterAsync(1);
+        var commands = new CommandSet<Stock>().Command<Stock.Add>("add");
+        var add = new Stock.Add("a", 5);
+        var raft = cluster.Store(1).Host.ReplicaOf(new(1))!;
+        await cluster.Group<Stock>(1).ReadAsync(state => state["a"]);
+        var bytes = commands.Encode(add);
+        var hash = CommandHash.EarlierOf(commands.Find(typeof(Stock.Add), "Command"), RequestFormat.JsonOf(bytes));
+        var entry = RequestFormat.AddId(bytes.Span, _id, hash);
+        var opened = await raft.ProposeAsync(RequestFormat.EncodeOpen(), CancellationToken.None);
+        RequestFormat.Place(entry, new SessionPosition(RequestFormat.ReadOpened(opened.Result.Span), 1, 1));
+        await raft.ProposeAsync(entry, CancellationToken.None);
+
+        Assert.Equal(5, await cluster.Group<Stock>(1).ProposeAsync(add, _id));
+        var other = cluster.Group<Stock>(1).ProposeAsync(add with { Number = 6 }, _id).AsTask();
+        Assert.Equal(RaftErrorCode.IdConflict, (await Assert.ThrowsAsync<RaftException>(() => other)).Code);
     }
 
     [Fact]

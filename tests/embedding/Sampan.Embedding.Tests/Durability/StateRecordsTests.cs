@@ -43,9 +43,42 @@ public sealed class StateRecordsTests
             }
         }
 
-        Assert.InRange(state.All.Keys.Count(key => key < 0), 2, 60);
+        Assert.InRange(state.All.Keys.Count(key => key < 0), 1, 20);
         Assert.InRange(state.All.Keys.Count(key => key > 0), expands ? 1 : 0, expands ? 3 * Lifetime : 0);
-        Assert.Equal(isIndexed, records.CopyBytes == 0);
+        Assert.Equal(isIndexed, records.MemoryBytes < state.All.Where(one => one.Key < 0).Sum(one => one.Value.Length));
+    }
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(300)]
+    [InlineData(int.MaxValue)]
+    public void The_index_finds_exactly_the_records_of_a_hash(int hashes)
+    {
+        var prng = new Prng(1);
+        var index = new IdIndex();
+        var model = new List<(uint Hash, uint Record)>();
+        for (var step = 0; step < 6000; step++)
+        {
+            var (hash, record) = (uint.MaxValue - (uint)prng.NextBelow(hashes), (uint)prng.NextBelow(3));
+            if (model.Count > 0 && prng.Chance(step < 4000 ? 1U : 9U, 10))
+            {
+                (hash, record) = model[prng.NextBelow(model.Count)];
+                model.Remove((hash, record));
+                index.Remove(hash, record);
+            }
+            else
+            {
+                model.Add((hash, record));
+                index.Add(hash, record);
+            }
+
+            if (step % 20 == 0)
+            {
+                Assert.Equal(model.Where(one => one.Hash == hash).Select(one => one.Record).Order(), index.Find(hash));
+            }
+        }
+
+        Assert.Equal(model.Count, index.Count);
     }
 
     [Fact]
@@ -110,7 +143,7 @@ public sealed class StateRecordsTests
     }
 
     [Fact]
-    public void The_IDs_of_release_04_move_to_their_own_records_and_then_to_format_2()
+    public void The_IDs_of_release_04_move_to_negative_keys_and_then_to_format_2()
     {
         using var state = Read(format: 1);
         var stored = state.All.ToDictionary();
@@ -224,8 +257,5 @@ public sealed class StateRecordsTests
     private sealed class IndexedRecords : Records, IIndexedState
     {
         public byte[]? ReadRecord(long key) => All.GetValueOrDefault(key);
-
-        public IEnumerable<(long Key, byte[] Value)> ReadRecordsFrom(long firstKey) =>
-            All.Where(pair => pair.Key >= firstKey).OrderBy(pair => pair.Key).Select(pair => (pair.Key, pair.Value));
     }
 }
