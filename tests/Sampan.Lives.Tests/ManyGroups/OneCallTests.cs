@@ -61,6 +61,20 @@ public sealed class OneCallTests(Simulator simulator)
         Assert.Empty(fleet.Holders(100));
     });
 
+    [Fact]
+    public Task No_replica_is_created_while_any_store_has_lost_the_claim() => simulator.RunAsync(world =>
+    {
+        var fleet = new Fleet(world, founders: 3);
+        var ticket = 0UL;
+        fleet[3].Running!.Host.Questions.Answer(
+            Question.Claim, _ => new ClaimAnswer(ReplicaStage.None, ++ticket, []).Encode());
+
+        var refusal = fleet[1].Call(store => store.Groups<Journal>().CreateAsync(100, [2]));
+
+        Assert.Contains("store 3 has not confirmed", refusal);
+        Assert.Empty(fleet.Holders(100));
+    });
+
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
@@ -73,7 +87,9 @@ public sealed class OneCallTests(Simulator simulator)
 
         if (isRepeated)
         {
-            fleet.Create(2, 100);
+            // The store with the replica would finish the creation only after two seconds.
+            var call = fleet[2].Running!.Groups<Journal>().CreateAsync(100);
+            Assert.True(world.RunUntil(() => call.IsCompletedSuccessfully, TimeSpan.FromSeconds(1)));
             Assert.Equal([3, 4, 5], fleet.Holders(100));
         }
 
