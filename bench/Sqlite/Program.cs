@@ -4,6 +4,7 @@
 using System.Globalization;
 using Microsoft.Extensions.DependencyInjection;
 using Sampan;
+using Sampan.Bench;
 using Sampan.Model;
 
 const int Callers = 64, Payments = 64_000, Turns = 6;

@@ -1,5 +1,6 @@
 using System.Globalization;
-using Sampan;
+
+namespace Sampan.Bench;
 
 /// <summary>Measures the memory of one store while it remembers more and more command IDs.</summary>
 internal static class RememberedIds

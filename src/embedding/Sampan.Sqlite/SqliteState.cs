@@ -27,14 +27,14 @@ public abstract class SqliteState(string fileName = "state.db") : IAtomicState, 
     /// </summary>
     /// <param name="sql">The statements. They refer to the values as <c>$1</c>, <c>$2</c> and so on.</param>
     /// <param name="values">The values, of the types that Microsoft.Data.Sqlite supports.</param>
-    /// <exception cref="CommandException">A constraint is violated.</exception>
-    public object? Run(string sql, params ReadOnlySpan<object?> values) =>
-        Database.Run(sql, values, static (statement, given) => statement.Run(given));
+    /// <exception cref="CommandException">A constraint is violated, or SQLite refuses a value.</exception>
+    public object? Run(string sql, params object?[]? values) =>
+        Database.Run(sql, values ?? [null], static (statement, given) => statement.Run(given));
 
     /// <summary>Runs a query as <see cref="Run"/> does, and converts each of its rows.</summary>
     public IReadOnlyList<TRow> Query<TRow>(
-        string sql, Func<SqliteDataReader, TRow> convert, params ReadOnlySpan<object?> values) =>
-        Database.Run(sql, values, (statement, given) => statement.Run(given, rows =>
+        string sql, Func<SqliteDataReader, TRow> convert, params object?[]? values) =>
+        Database.Run(sql, values ?? [null], (statement, given) => statement.Run(given, rows =>
         {
             var all = new List<TRow>();
             while (rows.Read())
@@ -115,7 +115,7 @@ public abstract class SqliteState(string fileName = "state.db") : IAtomicState, 
 
     /// <summary>
     /// Creates the tables and indexes that are missing, with <see cref="Run"/>. It runs whenever the database is
-    /// opened, so use <c>IF NOT EXISTS</c>, and change no rows.
+    /// opened, so use <c>IF NOT EXISTS</c>. Its changes of rows are kept only if it also changes the schema.
     /// </summary>
     protected abstract void CreateTables();
 

@@ -42,17 +42,27 @@ internal sealed class OpenDatabase(string path) : IDisposable
     /// <summary>Creates the tables, and opens the first transaction.</summary>
     public void Prepare(Action createTables)
     {
+        // With foreign keys, the rebuild of a table would delete the rows that refer to it.
         Connections.Execute(Connection, $"""
-            PRAGMA journal_mode = WAL; PRAGMA synchronous = FULL;
+            PRAGMA journal_mode = WAL; PRAGMA synchronous = FULL; PRAGMA foreign_keys = OFF;
             PRAGMA journal_size_limit = 33554432; PRAGMA cache_size = -16384;
-            BEGIN; {RecordTable.Schema}
+            BEGIN; {RecordTable.Schema}; COMMIT; BEGIN
             """);
         raw.sqlite3_set_authorizer(Connection.Handle, Authorize, user_data: null);
+        var before = ReadSchemaVersion();
         _mayWrite = true;
         createTables();
         _mayWrite = false;
         _failure?.Throw();
-        Connections.Execute(Connection, "COMMIT; BEGIN");
+
+        // Rows that each start inserts would come back after a command has deleted them.
+        var hasChanged = ReadSchemaVersion() != before;
+        if (hasChanged)
+        {
+            RequireForeignKeys();
+        }
+
+        Connections.Execute(Connection, $"{(hasChanged ? "COMMIT" : "ROLLBACK")}; PRAGMA foreign_keys = ON; BEGIN");
         _own = (
             new(Connection, "SAVEPOINT sampan_command"),
             new(Connection, "RELEASE sampan_command"),
@@ -77,7 +87,7 @@ internal sealed class OpenDatabase(string path) : IDisposable
         }
         catch (SqliteException error)
         {
-            if (Explain(error, sql) is { } explained)
+            if (Explain(error, statement, sql) is { } explained)
             {
                 throw explained;
             }
@@ -147,11 +157,28 @@ internal sealed class OpenDatabase(string path) : IDisposable
         Connection.Dispose();
     }
 
+    private long ReadSchemaVersion()
+    {
+        using var version = new OwnStatement(Connection, "PRAGMA schema_version");
+        return version.Step() ? raw.sqlite3_column_int64(version.Handle, 0) : 0;
+    }
+
+    private void RequireForeignKeys()
+    {
+        using var violations = new OwnStatement(Connection, "PRAGMA foreign_key_check");
+        if (violations.Step())
+        {
+            var table = raw.sqlite3_column_text(violations.Handle, 0).utf8_to_string();
+            throw new InvalidOperationException(
+                $"After CreateTables, a row of {table} violates a foreign key. The database is unchanged.");
+        }
+    }
+
     private int Authorize(object? data, int action, utf8z first, utf8z second, utf8z database, utf8z trigger) =>
         _isUserCode && (action is raw.SQLITE_TRANSACTION or raw.SQLITE_ATTACH) ? raw.SQLITE_DENY : raw.SQLITE_OK;
 
     // Returns the exception for the application; null if that is the error itself.
-    private Exception? Explain(SqliteException error, string sql)
+    private Exception? Explain(SqliteException error, UserStatement statement, string sql)
     {
         var kind = ErrorKinds.Of(error);
         var isUndone = raw.sqlite3_get_autocommit(Connection.Handle) != 0;
@@ -161,7 +188,9 @@ internal sealed class OpenDatabase(string path) : IDisposable
             return null;
         }
 
-        if (kind == ErrorKind.Refusal)
+        // If the SQL compiles, a value has caused the error, such as malformed JSON or a sum that overflows.
+        var isOfValue = _mayWrite && error.SqliteErrorCode == raw.SQLITE_ERROR && statement.Compiles();
+        if (kind == ErrorKind.Refusal || isOfValue)
         {
             return new CommandException(ErrorKinds.TextOf(error), error);
         }

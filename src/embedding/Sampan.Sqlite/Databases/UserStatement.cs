@@ -1,5 +1,6 @@
 using System.Text.RegularExpressions;
 using Microsoft.Data.Sqlite;
+using Sampan.Json;
 using SQLitePCL;
 
 namespace Sampan.Databases;
@@ -69,6 +70,9 @@ internal sealed partial class UserStatement : IDisposable
         return result;
     }
 
+    /// <summary>Whether SQLite accepts each of its statements with the current tables.</summary>
+    public bool Compiles() => UserCode.Try(() => FindsNoChange()) is null;
+
     /// <inheritdoc/>
     public void Dispose()
     {
@@ -94,19 +98,17 @@ internal sealed partial class UserStatement : IDisposable
     private bool FindsNoChange()
     {
         var database = _command.Connection?.Handle;
+        var isReadOnly = true;
         for (var rest = _command.CommandText; rest.Length > 0;)
         {
             var result = raw.sqlite3_prepare_v2(database, rest, out var statement, out rest);
             using (statement)
             {
                 SqliteException.ThrowExceptionForRC(result, database);
-                if (!statement.IsInvalid && raw.sqlite3_stmt_readonly(statement) == 0)
-                {
-                    return false;
-                }
+                isReadOnly &= statement.IsInvalid || raw.sqlite3_stmt_readonly(statement) != 0;
             }
         }
 
-        return true;
+        return isReadOnly;
     }
 }

@@ -21,6 +21,8 @@ public sealed class ReadyStateInSqliteTests : ReadyStateTests<ReadyStates.InSqli
     [InlineData("SELECT 1; INSERT INTO users VALUES (1, 'bob')", "UNIQUE constraint failed: users.id")]
     [InlineData("INSERT INTO users VALUES (2, 'eve') RETURNING id", "eve isn't welcome")]
     [InlineData("INSERT INTO users VALUES ('two', 'bob')", "datatype mismatch")]
+    [InlineData("INSERT INTO users VALUES (2, '{oops' ->> 'name')", "malformed JSON")]
+    [InlineData("SELECT sum(9223372036854775807) FROM users", "integer overflow")]
     [InlineData("INSERT INTO notes VALUES (7)", "FOREIGN KEY constraint failed")]
     [InlineData("INSERT INTO cards VALUES (7) RETURNING owner", "FOREIGN KEY constraint failed")]
     public void A_violated_constraint_undoes_its_command_and_no_earlier_one(string sql, string reason)
@@ -86,6 +88,7 @@ public sealed class ReadyStateInSqliteTests : ReadyStateTests<ReadyStates.InSqli
             Assert.All(values, value => Assert.Equal(users.Run($"{sql}; -- more", 0, value), users.Run(sql, 0, value)));
         }
 
+        Assert.Equal(1L, users.Run("SELECT $1 IS NULL", null));
         Assert.Equal("a longer text", users.Run("SELECT $2", 0, "a longer text"));
         Assert.Throws<InvalidOperationException>(() => users.Run("SELECT $2", 0));
         Assert.Equal(2L, Assert.Single(users.Query("SELECT $1", _ => users.Run("SELECT $1", 2), 1)));
@@ -107,6 +110,38 @@ public sealed class ReadyStateInSqliteTests : ReadyStateTests<ReadyStates.InSqli
     }
 
     [Fact]
+    public void A_start_brings_back_no_deleted_row_and_a_rebuilt_table_keeps_the_rows_that_refer_to_it()
+    {
+        using var users = new Users();
+        var directory = Directory.CreateDirectory(Path.Combine(users.Context.Directory, "other")).FullName;
+        const string Tables = """
+            CREATE TABLE IF NOT EXISTS orders (id INTEGER PRIMARY KEY);
+            CREATE TABLE IF NOT EXISTS lines (owner REFERENCES orders ON DELETE CASCADE);
+            INSERT OR IGNORE INTO orders VALUES (1), (2);
+            """;
+        const string Rebuild = """
+            CREATE TABLE next (id INTEGER PRIMARY KEY, code UNIQUE); INSERT INTO next SELECT id, NULL FROM orders;
+            DROP TABLE orders; ALTER TABLE next RENAME TO orders;
+            """;
+        Assert.Equal("1 1", Start(Tables, "INSERT INTO lines VALUES (1), (2); DELETE FROM orders WHERE id = 2"));
+        Assert.Equal("1 1", Start(Tables));
+        Assert.Throws<InvalidOperationException>(() => Start(Rebuild + "DELETE FROM orders"));
+        Assert.Equal("1 1", Start(Rebuild));
+
+        string? Start(string tables, string command = "SELECT 1")
+        {
+            using var state = new Migrated(tables);
+            IAtomicState atomic = state;
+            atomic.Open(new() { Directory = directory, Group = 1, Services = new NoServices() });
+            atomic.BeginCommand();
+            state.Run(command);
+            atomic.KeepCommand();
+            atomic.Commit([]);
+            return state.Run("SELECT (SELECT count(*) FROM orders) || ' ' || (SELECT count(*) FROM lines)") as string;
+        }
+    }
+
+    [Fact]
     public void A_database_with_another_name_is_not_replaced_by_an_empty_one()
     {
         using var users = new Users();
@@ -122,6 +157,11 @@ public sealed class ReadyStateInSqliteTests : ReadyStateTests<ReadyStates.InSqli
             Array.ForEach(Texts, text => state.Run(text));
             return 0;
         }
+    }
+
+    private sealed class Migrated(string tables) : SqliteState
+    {
+        protected override void CreateTables() => Run(tables);
     }
 
     private sealed class Users : SqliteState
