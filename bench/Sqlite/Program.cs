@@ -4,8 +4,8 @@
 using System.Globalization;
 using Microsoft.Extensions.DependencyInjection;
 using Sampan;
-using Sampan.Bench;
 using Sampan.Model;
+using Sqlite;
 
 const int Callers = 64, Payments = 64_000, Turns = 6;
 var time = TimeProvider.System;

@@ -1,6 +1,6 @@
 using System.Globalization;
 
-namespace Sampan.Bench;
+namespace Sqlite;
 
 /// <summary>Measures the memory of one store while it remembers more and more command IDs.</summary>
 internal static class RememberedIds

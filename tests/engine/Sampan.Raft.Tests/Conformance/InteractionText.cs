@@ -74,17 +74,19 @@ internal sealed class InteractionText
     /// </summary>
     public static string Message(Message message)
     {
+        // A heartbeat of the scripts does not say which entries the members still need.
+        var index = message.Kind == MessageKind.Heartbeat ? 0 : message.Index;
         var log = message.Kind is MessageKind.Append or MessageKind.Vote or MessageKind.PreVote
             ? message.LogTerm
             : 0;
         // The snapshot that a script starts from has term 1 there and term 0 here.
-        log = message.Kind is not MessageKind.AppendResponse && message.Index > 0 ? Math.Max(log, 1) : log;
+        log = message.Kind is not MessageKind.AppendResponse && index > 0 ? Math.Max(log, 1) : log;
         return Message(
             message.From,
             message.To,
             Type(message.Kind),
             message.Term,
-            new LogId(log, message.Index),
+            new LogId(log, index),
             message.Commit,
             message.Reject);
     }
