@@ -84,26 +84,29 @@ public sealed class CommandIdTests
     [Fact]
     public void A_property_with_its_initial_value_is_no_content_at_any_depth()
     {
-        var first = HashOf(new Order([new("book")], new() { ["a"] = new("pen") }));
+        var first = new Order([new("book")], new() { ["a"] = new("pen") });
         var later = new LaterOrder([new("book")], new() { ["a"] = new("pen") });
-        Assert.Equal(first, HashOf(later));
+        Assert.Contains(HashOf(first), AllHashesOf(later));
+        Assert.Contains(HashOf(later), AllHashesOf(first));
         LaterOrder[] others =
         [
             later with { Count = 0 }, later with { Count = 2 }, later with { Currency = null },
             later with { Tags = ["gift"] }, later with { Lines = [new("book", IsWrapped: false)] },
             later with { Extras = new() { ["a"] = new("pen", Price: 1) } },
         ];
-        Assert.Distinct(others.Select(HashOf).Append(first));
+        LaterOrder[] all = [later, .. others];
+        Assert.All(all, retry => Assert.Single(all, stored => AllHashesOf(retry).Contains(HashOf(stored))));
     }
 
-    [Fact]
-    public void The_hash_of_release_04_is_offered_only_if_no_other_command_has_it()
+    [Theory]
+    [InlineData(0)]
+    [InlineData(1)]
+    [InlineData(2)]
+    public void A_retry_finds_the_hash_of_release_04(int count)
     {
-        var order = new LaterOrder([], []);
-        var (type, json) = Describe(order);
-        Assert.True(CommandHash.Of(type, json).HasEarlier);
-        Assert.Equal(HashOf(new PlainOrder([], [], 1, "EUR", [])), CommandHash.EarlierOf(type, json));
-        Assert.False(CommandHash.Of(type, Describe(order with { Count = 0 }).Json).HasEarlier);
+        // Without initial values, both releases hash a command alike.
+        var stored = HashOf(new PlainOrder([], [], count, "EUR", []));
+        Assert.Contains(stored, AllHashesOf(new LaterOrder([], [], count)));
     }
 
     [Theory]
@@ -125,7 +128,14 @@ public sealed class CommandIdTests
         where T : IStateCommand<Bank>
     {
         var (type, json) = Describe(command);
-        return CommandHash.Of(type, json).Hash;
+        return CommandHash.Of(type, json);
+    }
+
+    private static UInt128[] AllHashesOf<T>(T command)
+        where T : IStateCommand<Bank>
+    {
+        var (type, json) = Describe(command);
+        return [HashOf(command), .. CommandHash.OthersOf(type, json)];
     }
 
     private static byte[] Encode(long amount, CommandId? id)
@@ -133,7 +143,7 @@ public sealed class CommandIdTests
         var command = new Bank.Deposit("ann", amount);
         var bytes = TestMachine.Commands.Encode(command).ToArray();
         var type = TestMachine.Commands.Find(command.GetType(), "Command");
-        var (hash, _) = CommandHash.Of(type, RequestFormat.JsonOf(bytes));
+        var hash = CommandHash.Of(type, RequestFormat.JsonOf(bytes));
         return id is null ? bytes : RequestFormat.AddId(bytes, id, hash);
     }
 
@@ -174,7 +184,6 @@ public sealed class CommandIdTests
         public string[] Tags { get; init; } = [];
     }
 
-    // Without initial values, both releases hash a command alike.
     private sealed record PlainOrder(
         Line[] Lines, Dictionary<string, Line> Extras, int Count, string Currency, string[] Tags) : Unapplied;
 }

@@ -22,7 +22,6 @@ internal sealed class CommandHash
     private readonly StoredType _type;
     private readonly bool _omitsInitial;
     private bool _hasOmittedInitial;
-    private bool _hasKeptDefault;
 
     private CommandHash(StoredType type, bool omitsInitial)
     {
@@ -31,20 +30,28 @@ internal sealed class CommandHash
     }
 
     /// <summary>Returns the hash of a command whose enums are written as names.</summary>
-    /// <returns>
-    /// The hash, and whether release 0.4 has stored the same command under another one. That release omitted <c>0</c>,
-    /// <c>false</c> and <c>null</c> instead of initial values. Where these are data, its hash also fits a different
-    /// command, and does not count.
-    /// </returns>
-    public static (UInt128 Hash, bool HasEarlier) Of(StoredType type, ReadOnlyMemory<byte> json)
+    /// <remarks>
+    /// Release 0.4 omitted <c>0</c>, <c>false</c> and <c>null</c> instead of initial values. The lowest bit is inverted
+    /// if another value is omitted, so that the earlier hash of a command with <c>0</c> does not fit a new one with the
+    /// initial value.
+    /// </remarks>
+    public static UInt128 Of(StoredType type, ReadOnlyMemory<byte> json)
     {
         var current = new CommandHash(type, omitsInitial: true);
-        return (current.Compute(json), current._hasOmittedInitial && !current._hasKeptDefault);
+        var hash = current.Compute(json);
+        return current._hasOmittedInitial ? hash ^ 1 : hash;
     }
 
-    /// <summary>Returns the hash of release 0.4.</summary>
-    public static UInt128 EarlierOf(StoredType type, ReadOnlyMemory<byte> json) =>
-        new CommandHash(type, omitsInitial: false).Compute(json);
+    /// <summary>
+    /// Returns the other hashes under which a group can remember the same command: that of a version of the application
+    /// with more or fewer properties, and that of release 0.4.
+    /// </summary>
+    public static UInt128[] OthersOf(StoredType type, ReadOnlyMemory<byte> json)
+    {
+        var hash = Of(type, json);
+        var earlier = new CommandHash(type, omitsInitial: false).Compute(json);
+        return earlier == hash ? [hash ^ 1] : [hash ^ 1, earlier];
+    }
 
     private UInt128 Compute(ReadOnlyMemory<byte> json)
     {
@@ -88,7 +95,6 @@ internal sealed class CommandHash
 
         var isInitial = json.SequenceEqual(Encoding.UTF8.GetBytes(initial));
         _hasOmittedInitial |= isInitial && !isDefault;
-        _hasKeptDefault |= isDefault && !isInitial;
         return isInitial;
     }
 

@@ -37,13 +37,12 @@ internal sealed class StreamClient<TState>(CommandSet<TState> commands, CommandS
         }
 
         Memory<byte> bytes;
-        var hasEarlier = false;
         try
         {
             bytes = commands.Encode(command, refusesLoss: true);
             if (id is not null)
             {
-                (var hash, hasEarlier) = CommandHash.Of(TypeOf(command), RequestFormat.JsonOf(bytes));
+                var hash = CommandHash.Of(TypeOf(command), RequestFormat.JsonOf(bytes));
                 bytes = RequestFormat.AddId(bytes.Span, id, hash);
             }
         }
@@ -53,9 +52,7 @@ internal sealed class StreamClient<TState>(CommandSet<TState> commands, CommandS
         }
 
         var outcome = AddAsync<TResult>(bytes, term, cancellation);
-        return hasEarlier && id is not null
-            ? new(CompareAgainAsync(outcome, (TypeOf(command), bytes, id), term, cancellation))
-            : new(outcome);
+        return new(id is null ? outcome : CompareAgainAsync(outcome, (TypeOf(command), bytes, id), term, cancellation));
     }
 
     private StoredType TypeOf(IStateCommand<TState> command) => commands.Find(command.GetType(), "Command");
@@ -67,22 +64,26 @@ internal sealed class StreamClient<TState>(CommandSet<TState> commands, CommandS
         return call.Outcome;
     }
 
-    // The group can remember the same command under its earlier hash.
+    // The group can remember the same command under another hash.
     private async Task<TResult> CompareAgainAsync<TResult>(
         Task<TResult> first,
         (StoredType Type, ReadOnlyMemory<byte> Bytes, CommandId Id) sent,
         ulong? term,
         CancellationToken cancellation)
     {
-        try
+        Queue<UInt128>? others = null;
+        for (var attempt = first; ;)
         {
-            return await first.ConfigureAwait(false);
-        }
-        catch (RaftException conflict) when (conflict.Code == RaftErrorCode.IdConflict)
-        {
-            var hash = CommandHash.EarlierOf(sent.Type, RequestFormat.JsonOf(sent.Bytes));
-            var earlier = RequestFormat.AddId(RequestFormat.WithoutId(sent.Bytes.Span), sent.Id, hash);
-            return await AddAsync<TResult>(earlier, term, cancellation).ConfigureAwait(false);
+            try
+            {
+                return await attempt.ConfigureAwait(false);
+            }
+            catch (RaftException conflict) when (conflict.Code == RaftErrorCode.IdConflict && others?.Count != 0)
+            {
+                others ??= new(CommandHash.OthersOf(sent.Type, RequestFormat.JsonOf(sent.Bytes)));
+                var next = RequestFormat.AddId(RequestFormat.WithoutId(sent.Bytes.Span), sent.Id, others.Dequeue());
+                attempt = AddAsync<TResult>(next, term, cancellation);
+            }
         }
     }
 

@@ -254,7 +254,7 @@ public sealed class DurableStateTests : IDisposable
         var raft = cluster.Store(1).Host.ReplicaOf(new(1))!;
         await cluster.Group<Stock>(1).ReadAsync(state => state["a"]);
         var bytes = commands.Encode(add);
-        var hash = CommandHash.EarlierOf(commands.Find(typeof(Stock.Add), "Command"), RequestFormat.JsonOf(bytes));
+        var hash = CommandHash.OthersOf(commands.Find(typeof(Stock.Add), "Command"), RequestFormat.JsonOf(bytes))[^1];
         var entry = RequestFormat.AddId(bytes.Span, _id, hash);
         var opened = await raft.ProposeAsync(RequestFormat.EncodeOpen(), CancellationToken.None);
         RequestFormat.Place(entry, new SessionPosition(RequestFormat.ReadOpened(opened.Result.Span), 1, 1));
