@@ -1,4 +1,5 @@
 using System.Globalization;
+using Sampan;
 
 namespace Sqlite;
 
