@@ -184,6 +184,16 @@ public sealed class StepTests
         Assert.Equal(step, Next(Region(1, 1, Three, keys), Goal.OfMerge(2), Region(2, 1, Three, others)));
 
     [Fact]
+    public void Merge_waits_for_a_replica_of_its_target_that_lacks_the_reported_keys()
+    {
+        _placement.Region(TestPlacement.Region(2, "m..", [1, 2, 3]));
+
+        Assert.Equal(
+            "Wait: the replica of region 2 is catching up",
+            Next(Region(1, 1, Three, "..m"), Goal.OfMerge(2), Region(2, 1, Three, null)));
+    }
+
+    [Fact]
     public void Merge_moves_the_region_to_the_stores_of_its_target_first()
     {
         _placement.Region(TestPlacement.Region(2, "m..", [1, 2, 4]));

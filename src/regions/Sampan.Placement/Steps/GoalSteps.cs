@@ -214,16 +214,25 @@ internal static class GoalSteps
 
         var others = KeyBounds.Of(target.Range);
         var isAtEnd = others is not null && keys.IsFollowedBy(others);
-        return others is null || !(isAtEnd || others.IsFollowedBy(keys))
-            ? Impossible($"region {goal.Target} has no keys next to those of region {region.Region}")
-            : new RegionStep
-            {
-                Kind = StepKind.MoveChunk,
-                Target = goal.Target,
-                IsAtEnd = isAtEnd,
-                MayEmptyRegion = true,
-                KeepTogether = new RuleTable(state.Rules).Find(keys.Start).KeepTogether,
-            };
+        if (!IsNextTo(others))
+        {
+            // The replica on this store can be behind the one that has reported the keys.
+            return IsNextTo(state.Regions.GetValueOrDefault(goal.Target)?.Report?.Keys)
+                ? Wait($"the replica of region {goal.Target} is catching up")
+                : Impossible($"region {goal.Target} has no keys next to those of region {region.Region}");
+        }
+
+        return new RegionStep
+        {
+            Kind = StepKind.MoveChunk,
+            Target = goal.Target,
+            IsAtEnd = isAtEnd,
+            MayEmptyRegion = true,
+            KeepTogether = new RuleTable(state.Rules).Find(keys.Start).KeepTogether,
+        };
+
+        bool IsNextTo(KeyBounds? bounds) =>
+            bounds is not null && (keys.IsFollowedBy(bounds) || bounds.IsFollowedBy(keys));
     }
 
     private static bool HasSameMembers(PlacementState state, PresentRegion region, PresentRegion target)
