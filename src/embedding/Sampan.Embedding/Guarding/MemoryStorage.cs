@@ -120,15 +120,18 @@ internal sealed class MemoryStorage<TState> : IStateStorage
             return;
         }
 
-        // The digest of a large state is computed while the group continues.
         var json = _keeper.Inspect().Json;
-        var digest = json is null ? new([]) : IsLarge ? null : _keeper.DigestOf(json.Bytes);
-        _trust.Change(facts => facts.With(check with { Digest = digest }));
-        if (json is not null && digest is null)
+        if (json is null || !IsLarge)
         {
-            _parts.Host.RunAside(() =>
-                Complete(check.LastIndex, _keeper.DigestOf(json.Bytes, new JsonScan(_parts.Commands.StateJson))));
+            var digest = json is null ? new([]) : _keeper.DigestOf(json.Bytes);
+            _trust.Change(facts => facts.With(check with { Digest = digest }));
+            return;
         }
+
+        // The digest of a large state is computed while the group continues.
+        _trust.Change(facts => facts.With(check));
+        _parts.Host.RunAside(() =>
+            Complete(check.LastIndex, _keeper.DigestOf(json.Bytes, new JsonScan(_parts.Commands.StateJson))));
     }
 
     /// <inheritdoc/>

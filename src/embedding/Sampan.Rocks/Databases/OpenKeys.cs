@@ -64,7 +64,7 @@ internal sealed class OpenKeys(string directory, long memoryBytes) : IDisposable
         var storedKey = NextKey(stored);
         while (change is not null || storedKey is not null)
         {
-            var order = change is null ? 1 : storedKey is null ? -1 : change.Key.AsSpan().SequenceCompareTo(storedKey);
+            var order = Compare(change?.Key, storedKey);
             if (order > 0 && storedKey is not null)
             {
                 yield return (storedKey, stored.Value.ToArray());
@@ -115,6 +115,17 @@ internal sealed class OpenKeys(string directory, long memoryBytes) : IDisposable
 
     /// <inheritdoc/>
     public void Dispose() => Storage.Dispose();
+
+    // A sequence that has ended comes last.
+    private static int Compare(byte[]? changed, byte[]? stored)
+    {
+        if (changed is null)
+        {
+            return 1;
+        }
+
+        return stored is null ? -1 : changed.AsSpan().SequenceCompareTo(stored);
+    }
 
     private static IEnumerable<Change> ChangesIn(ImmutableSortedSet<Change> changes, KeyRange range)
     {
