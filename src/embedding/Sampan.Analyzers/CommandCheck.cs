@@ -18,6 +18,12 @@ internal static class CommandCheck
             // This analysis ignores the state and the conditions, so it is fast, and most commands need no other.
             var first = new Analysis(code, Purpose.Determinism, findings, context.CancellationToken);
             var canRefuse = first.Run(apply, command, Value.Unknown).Refusals.Count > 0;
+            if (state.IsReadyState())
+            {
+                new Analysis(code, Purpose.Fields, findings, context.CancellationToken)
+                    .Run(apply, command, code.Members.ValueOf(state));
+            }
+
             if (!canRefuse || code.IsDurable(state))
             {
                 continue;

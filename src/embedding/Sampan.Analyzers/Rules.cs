@@ -37,6 +37,12 @@ internal static class Rules
         "{0} keeps an object of the state in {1}{2}, and commands would change that object while other code uses "
         + "it. Return the object instead, so that Sampan copies it.");
 
+    public static readonly DiagnosticDescriptor FieldBesideDatabase = Error(
+        "SAMPAN006",
+        "A command keeps data outside of its database",
+        "{0} changes {1}{2}, which is not in the database, so a restart would lose the change, and a refusal would not "
+        + "undo it. Store the value in the database. If no result depends on the member, mark it with [JsonIgnore].");
+
     private static DiagnosticDescriptor Error(string id, string title, string message) =>
         new(id, title, message, "Sampan", DiagnosticSeverity.Error, isEnabledByDefault: true);
 }

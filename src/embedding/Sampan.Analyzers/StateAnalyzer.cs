@@ -9,7 +9,7 @@ internal sealed class StateAnalyzer : DiagnosticAnalyzer
 {
     /// <inheritdoc/>
     public override ImmutableArray<DiagnosticDescriptor> SupportedDiagnostics { get; } =
-        [Rules.Clock, Rules.Randomness, Rules.LateRefusal, Rules.ChangeInRead, Rules.Escape];
+        [Rules.Clock, Rules.Randomness, Rules.LateRefusal, Rules.ChangeInRead, Rules.Escape, Rules.FieldBesideDatabase];
 
     /// <inheritdoc/>
     public override void Initialize(AnalysisContext context)

@@ -28,6 +28,7 @@ public sealed class StateAnalyzerTests
     [InlineData("determinism")]
     [InlineData("refusals")]
     [InlineData("reads")]
+    [InlineData("fields")]
     public Task The_marked_lines_are_reported(string name) => CheckAsync(ReadCases(name));
 
     [Fact]

@@ -16,6 +16,14 @@ internal static class Symbols
     public static bool IsCommandException(this ITypeSymbol? type) =>
         type is { Name: "CommandException" } && type.IsOfSampan();
 
+    /// <summary>Whether a state derives from one of the classes that store only their database.</summary>
+    public static bool IsReadyState(this ITypeSymbol state) =>
+        state.WithBases().Any(type => type.Name is "SqliteState" or "RocksState" && type.IsOfSampan());
+
+    /// <summary>Whether an operation is a <c>??=</c> or its target.</summary>
+    public static bool IsLazyInitialization(this IOperation operation) => operation.Syntax.AncestorsAndSelf().Take(2)
+        .Any(node => node.IsKind(Microsoft.CodeAnalysis.CSharp.SyntaxKind.CoalesceAssignmentExpression));
+
     /// <summary>Whether a symbol is in the namespace <c>System</c> or below it.</summary>
     public static bool IsOfDotNet(this ISymbol symbol)
     {

@@ -341,6 +341,10 @@ internal sealed partial class BlockRun
         {
             Report(Rules.ChangeInRead, operation, NameOf(operation));
         }
+        else if (analysis.Purpose == Purpose.Fields && !operation.IsLazyInitialization())
+        {
+            Report(Rules.FieldBesideDatabase, operation, NameOf(operation));
+        }
         else if (analysis.Purpose == Purpose.Refusals)
         {
             Writes = true;

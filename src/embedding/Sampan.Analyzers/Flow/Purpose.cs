@@ -9,6 +9,9 @@ internal enum Purpose
     /// <summary>Refusals of a command after a change.</summary>
     Refusals,
 
+    /// <summary>Changes of the fields of a state whose database has all of its data.</summary>
+    Fields,
+
     /// <summary>Changes in a read, and objects of the state that it keeps.</summary>
     ReadInMemory,
 
