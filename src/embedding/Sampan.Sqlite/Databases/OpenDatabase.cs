@@ -49,7 +49,7 @@ internal sealed class OpenDatabase(string path) : IDisposable
             BEGIN; {RecordTable.Schema}; COMMIT; BEGIN
             """);
         raw.sqlite3_set_authorizer(Connection.Handle, Authorize, user_data: null);
-        var before = ReadSchemaVersion();
+        var (before, columns) = (ReadSchemaVersion(), AddedColumns.List(Connection));
         _mayWrite = true;
         createTables();
         _mayWrite = false;
@@ -60,6 +60,7 @@ internal sealed class OpenDatabase(string path) : IDisposable
         if (hasChanged)
         {
             RequireForeignKeys();
+            AddedColumns.RequireStableDefaults(Connection, columns);
         }
 
         Connections.Execute(Connection, $"{(hasChanged ? "COMMIT" : "ROLLBACK")}; PRAGMA foreign_keys = ON; BEGIN");

@@ -141,6 +141,35 @@ public sealed class ReadyStateInSqliteTests : ReadyStateTests<ReadyStates.InSqli
         }
     }
 
+    [Theory]
+    [InlineData("TEXT DEFAULT 0.00", "Write DEFAULT '0.00'")]
+    [InlineData("TEXT DEFAULT -1.50", "Write DEFAULT '-1.50'")]
+    [InlineData("TEXT DEFAULT '0.00'", null)]
+    [InlineData("TEXT DEFAULT 0", null)]
+    [InlineData("DECIMAL(10, 2) NOT NULL DEFAULT 0.00", null)]
+    [InlineData("BOOLEAN DEFAULT TRUE", null)]
+    [InlineData("REAL DEFAULT 1.0", null)]
+    public void An_added_column_has_the_same_default_in_old_and_new_rows(string definition, string? refusal)
+    {
+        using var users = new Users();
+        var directory = Directory.CreateDirectory(Path.Combine(users.Context.Directory, "other")).FullName;
+        Start("CREATE TABLE orders (id); INSERT INTO orders VALUES (1)");
+
+        var failure = Record.Exception(() => Assert.Equal(1L, Start(
+            $"ALTER TABLE orders ADD fee {definition}; INSERT INTO orders (id) VALUES (2)",
+            "SELECT count(DISTINCT quote(fee)) FROM orders")));
+
+        Assert.Equal(refusal is null, failure is null);
+        Assert.Contains(refusal ?? string.Empty, $"{failure?.Message}");
+
+        object? Start(string tables, string query = "SELECT 1")
+        {
+            using var state = new Migrated(tables);
+            ((IDurableState)state).Open(new() { Directory = directory, Group = 1, Services = new NoServices() });
+            return state.Run(query);
+        }
+    }
+
     [Fact]
     public void A_database_with_another_name_is_not_replaced_by_an_empty_one()
     {
