@@ -37,6 +37,13 @@ internal interface IGuardedStateMachine : IStateMachine
     /// <summary>Why <see cref="TryBeginSnapshot"/> would return null; null if it is worth a try.</summary>
     string? SnapshotObjection { get; }
 
+    /// <summary>
+    /// Is called at the start if the state machine is paused, and so does not know its position. It will get the entries
+    /// behind <paramref name="first"/>, and skips those that its state has. It must stay paused unless its position is
+    /// from <paramref name="first"/> to <paramref name="last"/>, where the log ends.
+    /// </summary>
+    void StartWithin(ulong first, ulong last) => throw new NotSupportedException();
+
     /// <summary>Whether the whole state is inspected when this entry is applied.</summary>
     bool Inspects(ulong index, ReadOnlySpan<byte> command);
 

@@ -176,6 +176,12 @@ internal sealed class Maintainer(World world, ShopCluster shop)
         var duration = isMinority ? TimeSpan.FromMinutes(1) : world.UpTo(10);
         world.Note($"  fill {string.Join(' ', full.Select(member => member.Id))}");
         Array.ForEach(full, member => member.Computer.Fill(duration));
+        if (world.Random.Chance(1, 2))
+        {
+            world.Pass(world.UpTo(2));
+            Restart(full[0], shop.ReleaseOf(full[0]));
+        }
+
         if (isMinority)
         {
             var end = world.Timeline.Now.After(duration);

@@ -54,6 +54,42 @@ public sealed class DiskTests(Simulator simulator)
         application.AssertLikeNew();
     });
 
+    [Theory]
+    [InlineData(1, true)]
+    [InlineData(3, true)]
+    [InlineData(3, false)]
+    public Task A_start_on_a_full_disk_only_pauses_the_group(int members, bool isOrderly) => simulator.RunAsync(world =>
+    {
+        var application = Found(world, members);
+        application.KeepWriting();
+        world.Pass(TimeSpan.FromSeconds(5));
+        application.Members.ForEach(member => member.Stop(isOrderly));
+        application.Members.ForEach(member => member.Computer.Fill(TimeSpan.FromSeconds(20)));
+        application.Members.ForEach(member => application.Start(member));
+
+        world.Await(() => application.Members[0].Running is not null);
+        Assert.Contains("The storage of the state has failed", application.Members[0].FindProblem());
+        world.Pass(TimeSpan.FromSeconds(20));
+        application.AssertLikeNew();
+    });
+
+    [Fact]
+    public Task A_state_that_has_lost_a_commit_during_a_pause_never_serves() => simulator.RunAsync(world =>
+    {
+        var application = Found(world, members: 1);
+        var (only, receipts) = (application.Members[0], application.Groups[1]);
+        world.Repeat("write", () => only.Call(receipts.WriteAsync));
+        world.Pass(TimeSpan.FromSeconds(5));
+        only.Computer.Fill(TimeSpan.FromSeconds(5));
+        application.KeepWriting();
+        world.Await(() => only.Running!.Guards.Find(new(1))!.Trust.Pause is not null);
+
+        only.Computer.Files.DeleteFile($"{Application.DataPath}/states/1/state/STATE");
+        world.Pass(TimeSpan.FromSeconds(30));
+
+        Assert.Contains("The state is at entry 0", only.FindProblem());
+    });
+
     [Fact]
     public Task The_log_stays_until_a_checkpoint_can_be_opened() => simulator.RunAsync(world =>
     {

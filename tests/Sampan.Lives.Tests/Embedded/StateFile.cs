@@ -22,6 +22,7 @@ internal sealed class StateFile
         _directory = context.Directory;
         if (Files.FileExists($"{_directory}/{Name}"))
         {
+            NeedSpace();
             using var file = Files.Open($"{_directory}/{Name}", FileOpenMode.Read);
             var bytes = new byte[file.LengthBytes];
             file.Read(0, bytes);
@@ -71,6 +72,18 @@ internal sealed class StateFile
             using var file = Files.Open($"{directory}/{Name}", FileOpenMode.CreateNew);
             file.Write(0, bytes);
         };
+    }
+
+    // Neither SQLite nor RocksDB opens on a full disk.
+    private void NeedSpace()
+    {
+        Files.DeleteFile($"{_directory}/new");
+        using (var file = Files.Open($"{_directory}/new", FileOpenMode.CreateNew))
+        {
+            file.Write(0, new byte[32 * 1024]);
+        }
+
+        Files.DeleteFile($"{_directory}/new");
     }
 
     private sealed record Stored(byte[]? Data, Dictionary<long, byte[]> Records);

@@ -37,13 +37,17 @@ internal sealed class DiskStorage<TState> : IStateStorage, IDiskStorage
     private CommandHistory _uncommitted = new([]);
     private long _changedAt;
 
+    // Where the state can be, if the replica has begun with a pause and has not opened it yet.
+    private (ulong First, ulong Last)? _start;
+
     private long _pausedAt;
     private bool _hasReportedPause;
     private long? _expansionProposedAt;
 
     /// <summary>
     /// Opens the data of a group, or throws what the application's code throws. A new replica opens its state in its
-    /// first step, because other groups wait for this thread.
+    /// first step, because other groups wait for this thread. If the storage fails, a recovered replica begins with a
+    /// pause.
     /// </summary>
     public DiskStorage(
         GuardedParts<TState> parts,
@@ -59,14 +63,14 @@ internal sealed class DiskStorage<TState> : IStateStorage, IDiskStorage
         _contextOf = contextOf;
         _trial = new CheckpointTrial(parts.Trust, host.Time);
         folder.DurableIndex = 0;
-        if (folder.Files.DirectoryExists(folder.StatePath))
+        if (folder.Files.DirectoryExists(folder.StatePath) && !TryOpen(mayPause: parts.Rules.IsRecovered))
         {
-            Open();
+            _start = (0, 0);
+            return;
         }
 
         _index = folder.DurableIndex;
-        parts.Replay.Loaded(new LogId(0, _index), isCopy: false);
-        parts.Trust.Change(facts => facts with { IsCheckpointUntried = facts.IsCheckpointUntried || _index == 0 });
+        Begin();
     }
 
     /// <inheritdoc/>
@@ -82,6 +86,9 @@ internal sealed class DiskStorage<TState> : IStateStorage, IDiskStorage
 
     private bool HasChanges => _index > _folder.DurableIndex;
 
+    // After a start with a pause, the engine hands over entries that the state already has.
+    private bool IsAhead => _index < _folder.DurableIndex;
+
     private bool IsFull => _uncommitted.CommandBytes >= CommitBytes;
 
     private bool MayCommit => CommitRules.Allow(_parts.Trust.Now.Trust, _parts.Replay.IsPending, IsFull);
@@ -89,7 +96,14 @@ internal sealed class DiskStorage<TState> : IStateStorage, IDiskStorage
     private IDurableState State => (IDurableState)_parts.Inner.State;
 
     /// <summary>Returns the index up to which the log can be compacted.</summary>
-    public ulong AllowCompaction() => _trial.AllowsCompaction() ? _folder.DurableIndex : 0;
+    public ulong AllowCompaction() => _trial.AllowsCompaction() ? Math.Min(_index, _folder.DurableIndex) : 0;
+
+    /// <inheritdoc cref="IGuardedStateMachine.StartWithin"/>
+    public void StartWithin(ulong first, ulong last)
+    {
+        _start = (first, last);
+        _index = first;
+    }
 
     /// <inheritdoc cref="StateFolder.MeasureState"/>
     public long Measure() => _folder.MeasureState();
@@ -126,7 +140,7 @@ internal sealed class DiskStorage<TState> : IStateStorage, IDiskStorage
             return;
         }
 
-        // All of this has worked before, so any failure is one of the storage.
+        // The pause goes on after any failure, and its reason names the cause.
         if (UserCode.Try(Reopen) is { } thrown)
         {
             Pause(thrown);
@@ -245,6 +259,13 @@ internal sealed class DiskStorage<TState> : IStateStorage, IDiskStorage
         open?.State.Dispose();
     }
 
+    private void Begin()
+    {
+        var isEmpty = _folder.DurableIndex == 0;
+        _parts.Replay.Loaded(new LogId(0, _folder.DurableIndex), isCopy: false);
+        _parts.Trust.Change(facts => facts with { IsCheckpointUntried = facts.IsCheckpointUntried || isEmpty });
+    }
+
     private void Open()
     {
         _parts.Inner.State = _isInstanceUsed ? new TState() : _parts.Inner.State;
@@ -277,13 +298,22 @@ internal sealed class DiskStorage<TState> : IStateStorage, IDiskStorage
     // A commit that has failed can still have taken effect. A wrong state only waits for its replacement.
     private void Reopen()
     {
-        var committed = _folder.DurableIndex;
+        var before = _folder.DurableIndex;
+        var (first, last) = _start ?? (before, Math.Max(before, _index));
         Open();
-        if (_folder.DurableIndex < committed)
+        var found = _folder.DurableIndex;
+        if (found < first || found > last)
         {
+            _folder.DurableIndex = before;
             throw new InvalidDataException(
-                $"The state had committed entry {committed}, but now has only entry {_folder.DurableIndex}. Restart "
-                + "the store, which then gets the missing entries.");
+                $"The state is at entry {found}, but the store expects an entry from {first} to {last}. Restart the "
+                + "store, which then compares the state with its log.");
+        }
+
+        if (_start is not null)
+        {
+            _start = null;
+            Begin();
         }
 
         var entries = _parts.Trust.Now.Trust.IsWrong ? [] : _uncommitted.ReadCommands();
@@ -299,14 +329,14 @@ internal sealed class DiskStorage<TState> : IStateStorage, IDiskStorage
         _parts.Replay.CompareRerun();
     }
 
-    private bool TryOpen()
+    private bool TryOpen(bool mayPause = true)
     {
         try
         {
             Open();
             return true;
         }
-        catch (Exception failure) when (UserCode.MayThrow(failure))
+        catch (Exception failure) when (mayPause && UserCode.MayThrow(failure))
         {
             if (TryPause(failure))
             {
@@ -347,7 +377,7 @@ internal sealed class DiskStorage<TState> : IStateStorage, IDiskStorage
     {
         EnsureOpen();
         var isVerified = _parts.Trust.Refusal is null && !_parts.Replay.IsPending;
-        return isVerified && TryCommit() ? _open?.State.BeginCheckpoint(_index, isBackup) : null;
+        return isVerified && !IsAhead && TryCommit() ? _open?.State.BeginCheckpoint(_index, isBackup) : null;
     }
 
     // Returns false if the group is paused.

@@ -5,7 +5,7 @@ namespace Sampan.Durability;
 
 /// <summary>Tells the engine that a <see cref="GuardedMachine{TState}"/> keeps its state on disk.</summary>
 internal sealed class GuardedDiskMachine<TState>(GuardedParts<TState> parts, DiskStorage<TState> disk)
-    : GuardedMachine<TState>(parts, disk), IDurableStateMachine
+    : GuardedMachine<TState>(parts, disk), IDurableStateMachine, IGuardedStateMachine
     where TState : class, new()
 {
     /// <inheritdoc/>
@@ -13,4 +13,7 @@ internal sealed class GuardedDiskMachine<TState>(GuardedParts<TState> parts, Dis
 
     /// <inheritdoc/>
     public long MeasureState() => disk.Measure();
+
+    /// <inheritdoc/>
+    public void StartWithin(ulong first, ulong last) => disk.StartWithin(first, last);
 }

@@ -23,7 +23,7 @@ internal sealed class StateFolder
     private CheckpointId? _claimed;
     private CheckpointId? _adopted;
 
-    /// <summary>Opens the directory, and deletes what an interrupted installation or deletion has left.</summary>
+    /// <summary>Opens the directory, and deletes what an interrupted checkpoint, installation or deletion left.</summary>
     public StateFolder(IFileSystem files, string dataPath, GroupId group)
     {
         Files = files;
@@ -35,7 +35,7 @@ internal sealed class StateFolder
             {
                 _pins[id] = 0;
             }
-            else if (name is "next" || name.StartsWith(OldName, StringComparison.Ordinal))
+            else if (IsLeftover(name))
             {
                 files.DeleteDirectory(Path.Combine(_path, name));
             }
@@ -233,6 +233,10 @@ internal sealed class StateFolder
     }
 
     private static string PathOf(string dataPath, GroupId group) => Path.Combine(dataPath, "states", $"{group.Value}");
+
+    // A database may write a checkpoint under a longer name first, as RocksDB does with NAME.tmp.
+    private static bool IsLeftover(string name) => name is "next"
+        || name.StartsWith(OldName, StringComparison.Ordinal) || CheckpointId.TryParse(name.Split('.')[0]) is not null;
 
     private static void SetStateAside(IFileSystem files, string path)
     {

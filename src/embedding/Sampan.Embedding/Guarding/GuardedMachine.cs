@@ -187,6 +187,12 @@ internal class GuardedMachine<TState>(GuardedParts<TState> parts, IStateStorage 
 
     private byte[] Apply(in Command entry)
     {
+        // The state had this entry before a start with a pause, so no caller waits for the result.
+        if (entry.Position.Index <= _replay.LoadedIndex)
+        {
+            return [];
+        }
+
         var result = _inner.Apply(entry, out var type);
         if (type is not null)
         {

@@ -64,6 +64,9 @@ internal sealed class ReplayCheck
     /// <summary>The last command that has run, or the position of the loaded state.</summary>
     public LogId Last { get; private set; }
 
+    /// <summary>The position of the loaded state.</summary>
+    public ulong LoadedIndex { get; private set; }
+
     /// <summary>Whether the replay has not reached the record yet.</summary>
     public bool IsPending { get; private set; }
 
@@ -81,6 +84,7 @@ internal sealed class ReplayCheck
     public void Loaded(LogId last, bool isCopy)
     {
         Last = last;
+        LoadedIndex = last.Index;
         Latest = default;
         IsPending &= last.Index < _record.Last.Index;
         if (isCopy)

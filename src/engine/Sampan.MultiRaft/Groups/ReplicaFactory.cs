@@ -58,6 +58,15 @@ internal sealed class ReplicaFactory
             .Select(snapshot => new TakenSnapshot(snapshot, _snapshots.HasState(found.Group, snapshot.Last)))
             .ToArray();
         var machine = CreateMachine(found.Group);
+        if (machine.Machine is IGuardedStateMachine { IsPaused: true } paused)
+        {
+            // The log was compacted, and each snapshot was taken, only up to what the state had committed.
+            var first = sound.Select(snapshot => snapshot.Last.Index).Where(index => index <= found.LastIndex)
+                .Append(found.Base.Index).Max();
+            paused.StartWithin(first, found.LastIndex);
+            machine = machine with { AppliedIndex = first };
+        }
+
         var recovery = ReplicaRecovery.From(found, taken, machine);
         var (thrown, snapshotBytes) = Install(found.Group, recovery);
         if (thrown is StorageDamagedException && (_machines as IAttachedFiles)?.HasAttached(found.Group) == true)

@@ -26,6 +26,16 @@ public sealed class CheckpointTests : IDisposable
     public void Dispose() => Directory.Delete(_root, recursive: true);
 
     [Fact]
+    public void A_start_deletes_a_checkpoint_that_the_database_has_not_finished()
+    {
+        var unfinished = Directory.CreateDirectory($"{_leader.PathOf(new(Index, 1))}.tmp").FullName;
+        File.WriteAllText($"{unfinished}/1.sst", "linked");
+
+        Assert.Empty(Open("leader").ListCheckpoints());
+        Assert.False(Directory.Exists(unfinished));
+    }
+
+    [Fact]
     public void Only_missing_and_different_files_are_requested()
     {
         File.WriteAllText($"{_follower.StatePath}/1.sst", "same");
