@@ -26,6 +26,9 @@ public sealed class OnServerAttribute : DataAttribute, INeedsPrograms
     /// <inheritdoc/>
     public bool NeedsPrograms(IReadOnlyList<object?> arguments) => _programs.Length > 0 && arguments.Contains(_kind);
 
+    /// <inheritdoc/>
+    public bool IsOnEtcd(IReadOnlyList<object?> arguments) => _kind == ServerKind.Etcd && arguments.Contains(_kind);
+
     private static bool IsInstalled(string program) =>
         (Environment.GetEnvironmentVariable("PATH") ?? string.Empty)
             .Split(Path.PathSeparator).Any(folder => File.Exists(Path.Combine(folder, program)));

@@ -7,4 +7,7 @@ public interface INeedsPrograms
 {
     /// <summary>Whether the case with these arguments needs other programs.</summary>
     bool NeedsPrograms(IReadOnlyList<object?> arguments) => true;
+
+    /// <summary>Whether the case with these arguments runs with etcd in the place of Sampan's server.</summary>
+    bool IsOnEtcd(IReadOnlyList<object?> arguments) => false;
 }

@@ -7,8 +7,9 @@ namespace Sampan.TestSupport.Levels;
 
 /// <summary>
 /// xUnit, which finds only the tests up to the <see cref="TestLevel"/> of this run, and limits their time. It gives the
-/// trait <c>Level=Slow</c> to each test case that needs other programs. A trait attribute cannot do this, because it
-/// applies to all cases of a theory: also to the case with Sampan next to the one with etcd.
+/// trait <c>Level=Slow</c> to each test case that needs other programs, and moves the case with etcd to the nightly
+/// part <c>services</c> if the test also runs with Sampan. A trait attribute cannot do this, because it applies to all
+/// cases of a theory.
 /// </summary>
 public sealed class LevelFramework(IMessageSink diagnostics) : XunitTestFramework(diagnostics)
 {
@@ -49,7 +50,13 @@ public sealed class LevelFramework(IMessageSink diagnostics) : XunitTestFramewor
             }
 
             var levels = found.Traits.GetValueOrDefault("Level") ?? [];
-            if (Array.Exists(attributes, attribute => attribute.NeedsPrograms(found.TestMethodArguments ?? [])))
+            var arguments = found.TestMethodArguments ?? [];
+            if (attributes.Length > 1 && Array.Exists(attributes, attribute => attribute.IsOnEtcd(arguments)))
+            {
+                levels = found.Traits["Level"] = ["Nightly"];
+                found.Traits["Part"] = ["services"];
+            }
+            else if (Array.Exists(attributes, attribute => attribute.NeedsPrograms(arguments)))
             {
                 levels = found.Traits["Level"] = [.. levels.Union(["Slow"], StringComparer.Ordinal)];
             }

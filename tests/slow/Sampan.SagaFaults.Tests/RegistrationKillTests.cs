@@ -15,7 +15,7 @@ namespace Sampan.SagaFaults.Tests;
 /// stores a registration, sends a message and starts a saga. Handlers and steps follow, which send further messages.
 /// </summary>
 [Collection(MemberCluster.TestsName)]
-[Trait("Part", "kills")]
+[Trait("Level", "Nightly"), Trait("Part", "kills")]
 public sealed class RegistrationKillTests(ITestOutputHelper output)
 {
     // A saga that is undone has as many effects as one that succeeds.

@@ -7,6 +7,7 @@ namespace Sampan.ServiceFaults.Tests;
 /// and when they fail themselves.
 /// </summary>
 [Collection(MemberCluster.TestsName)]
+[Trait("Level", "Nightly"), Trait("Part", "services")]
 public sealed class ServiceFaultTests : IDisposable
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("sampan-service-faults-").FullName;
