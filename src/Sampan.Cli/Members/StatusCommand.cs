@@ -45,11 +45,11 @@ internal static class StatusCommand
             """
             The first lines say which parts accept writes, and how many more members may fail.
             A member is healthy if a linearizable read through it succeeds, and no critical
-            problem affects its clients. The exit code is 1 if a member is not healthy, or if
-            the endpoints are not one cluster. The problems of the cluster and active alarms
-            are listed below the table. A narrow terminal shows fewer columns; files and pipes
-            get all columns. Works with any etcd v3 server.
-
+            problem affects its clients. The exit code is 1 if a member is not healthy, if the
+            messages of writes cannot reach a topic, or if the endpoints are not one cluster.
+            The problems of the cluster and active alarms are listed below the table. A narrow
+            terminal shows fewer columns; files and pipes get all columns. Works with any etcd
+            v3 server.
             Example:
               sampan status --endpoints 10.0.0.1:2379,10.0.0.2:2379
             """);
@@ -119,6 +119,11 @@ internal static class StatusCommand
             return await Running.FailAsync(console, split);
         }
 
+        if (Array.Find(problems, one => one is { IsCritical: true, IsOfTopic: true }) is { } ofTopic)
+        {
+            return await Running.FailAsync(console, ofTopic.Text);
+        }
+
         return Array.TrueForAll(rows, row => row.Failure.Length == 0) ? 0 : Running.Failed;
 
         Task<Metadata> LogInAsync(GrpcChannel channel) =>
@@ -178,8 +183,7 @@ internal static class StatusCommand
             var name = members.Members.FirstOrDefault(member => member.ID == id)?.Name ?? string.Empty;
             var others = members.Members.Where(member => member.ID != id).Select(member => member.Name);
             var list = await StatusList.ReadAsync(lists, cancellation);
-            if (problem.Length == 0 && list.Problems.FirstOrDefault(
-                one => one.IsCritical && !others.Contains(one.Subject, StringComparer.Ordinal)) is { } own)
+            if (problem.Length == 0 && list.Problems.FirstOrDefault(one => one.AffectsMember(others)) is { } own)
             {
                 problem = own.Text;
             }

@@ -14,6 +14,9 @@ internal sealed class StatusProblem(JsonObject json)
     /// <summary>Whether requests fail.</summary>
     public bool IsCritical => $"{json["severity"]}" is "critical";
 
+    /// <summary>Whether messages wait for a topic, which says nothing about the health of a member.</summary>
+    public bool IsOfTopic => Code is "outbox_blocked";
+
     /// <summary>Whether it probably ends together with another problem of the list.</summary>
     public bool IsConsequence => $"{json["consequence"]}" is "true";
 
@@ -25,6 +28,10 @@ internal sealed class StatusProblem(JsonObject json)
 
     /// <summary>The whole problem, for a terminal.</summary>
     public string Line => PlainText.Line($"{json["severity"]}: {json["text"]} {json["advice"]}");
+
+    /// <summary>Whether the member that lists it is not healthy.</summary>
+    public bool AffectsMember(IEnumerable<string> otherMembers) =>
+        IsCritical && !IsOfTopic && !otherMembers.Contains(Subject, StringComparer.Ordinal);
 
     /// <summary>Returns all fields that the member has sent.</summary>
     public JsonNode ToJson() => json.DeepClone();

@@ -38,9 +38,9 @@ internal interface IGuardedStateMachine : IStateMachine
     string? SnapshotObjection { get; }
 
     /// <summary>
-    /// Is called at the start if the state machine is paused, and so does not know its position. It will get the entries
-    /// behind <paramref name="first"/>, and skips those that its state has. It must stay paused unless its position is
-    /// from <paramref name="first"/> to <paramref name="last"/>, where the log ends.
+    /// Is called at the start if the state machine is paused, and so does not know its position. It will get the
+    /// entries behind <paramref name="first"/>, and skips those that its state has. It must stay paused unless its
+    /// position is from <paramref name="first"/> to <paramref name="last"/>, where the log ends.
     /// </summary>
     void StartWithin(ulong first, ulong last) => throw new NotSupportedException();
 

@@ -17,6 +17,9 @@ internal readonly record struct RegionDeadlines(
     /// <inheritdoc cref="Outbox.RegionOutbox.Stored"/>
     public long StoredMessages { get; init; }
 
+    /// <inheritdoc cref="Outbox.RegionOutbox.StoredBytes"/>
+    public long StoredMessageBytes { get; init; }
+
     /// <summary>How many writes and steps this replica has told its callers to repeat, because of intents.</summary>
     public long Conflicts { get; init; }
 }

@@ -97,6 +97,7 @@ internal sealed class RegionMachine : IStateMachine
         {
             SharesNumbers = _state.SharesNumbers,
             StoredMessages = _writer.Outbox.Stored,
+            StoredMessageBytes = _writer.Outbox.StoredBytes,
             Conflicts = _answeredConflicts,
         };
 

@@ -6,6 +6,7 @@ using Sampan.Lives.Tests.Members;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Placement;
 using Sampan.Placement.Rules;
+using Sampan.Queue.Outbox;
 using Sampan.Regions.Machine.Outbox;
 using Sampan.Server.Queue;
 using static Sampan.KeyWrite;
@@ -42,6 +43,77 @@ public sealed class OutboxTests(Simulator simulator)
         site.Await("1 2 3");
         site.Cluster.AwaitNoProblem();
         Assert.Contains("\nsampan_outbox_messages_total 5\n", site.ReadMetrics(), StringComparison.Ordinal);
+    });
+
+    [Fact]
+    public Task Writes_through_any_member_slow_down_to_the_rate_of_the_relay() => simulator.RunAsync(world =>
+    {
+        var site = new Site(world, members: 3);
+        site.Write(Send("t", "k", "first"));
+        site.Limit(new(RelayBytes: 16 << 10, TopicBytes: 1 << 20));
+        site.Cluster.Lead(site.Cluster.Members[0], RegionNumber.ToGroup(RegionNumber.First));
+        var follower = site.Cluster.Members[1];
+
+        Assert.Null(follower.Call(member => Task.WhenAll(Enumerable.Range(0, 40).Select(async caller =>
+        {
+            for (var i = 0; i < 5; i++)
+            {
+                await member.Keys.WriteAsync(Send("t", $"{caller}", "."));
+            }
+        }))));
+
+        Assert.NotEqual(0, follower.Running!.Core.Queue.Outbox.Pressure.Counts.Delayed);
+        Assert.NotNull(site.Cluster.AwaitProblem("outbox_backlog"));
+        site.Await("first" + string.Concat(Enumerable.Repeat(" .", 200)));
+        site.Cluster.AwaitNoProblem();
+        Assert.Contains("\nsampan_outbox_waiting_bytes 0\n", site.ReadMetrics(), StringComparison.Ordinal);
+    });
+
+    [Fact]
+    public Task A_write_is_refused_while_the_relay_stays_behind_and_accepted_when_it_falls_silent() =>
+        simulator.RunAsync(world =>
+        {
+            var site = new Site(world);
+            site.Write(Send("t", "k", "1"));
+            var only = site.Cluster.Members[0];
+            var pressure = only.Running!.Core.Queue.Outbox.Pressure;
+            pressure.Accept(new(IsRelayBehind: true, []));
+            var refused = only.Running.Keys.WriteAsync(Send("t", "k", "refused")).AsTask();
+            for (var i = 0; i < 6; i++)
+            {
+                pressure.Accept(new(IsRelayBehind: true, []));
+                world.Pass(TimeSpan.FromMilliseconds(500));
+            }
+
+            Assert.True(refused.Exception?.InnerException
+                is RaftException { Code: RaftErrorCode.Busy, Outcome: RequestOutcome.NotApplied });
+            Assert.Null(only.Call(async member => await member.Keys.WriteAsync(Send("t", "k", "2"))));
+            site.Await("1 2");
+        });
+
+    [Fact]
+    public Task A_full_topic_refuses_only_its_own_messages() => simulator.RunAsync(world =>
+    {
+        var site = new Site(world);
+        site.Limit(new(RelayBytes: 2500, TopicBytes: 2500));
+        site.Cluster.Do("create another topic", new Messages(world, site.Cluster, "u", partitions: 1).CreateAsync);
+        site.Cluster.Do("delete the topic", site.Topic.DeleteAsync);
+        Array.ForEach(["1", "2", "3"], value => site.Plant(value));
+        site.Write(Send("u", "k", "other"));
+        world.Pass(TimeSpan.FromSeconds(5));
+
+        Assert.Contains("wait for the topic t", ObjectionTo("t"), StringComparison.Ordinal);
+        Assert.Null(ObjectionTo("u"));
+        Assert.Matches("\nsampan_outbox_waiting_bytes 3[0-9]{3}\n", site.ReadMetrics());
+
+        site.Cluster.Do("create it again", site.Topic.CreateAsync);
+        site.Await("1 2 3");
+        world.Pass(TimeSpan.FromSeconds(1));
+        Assert.Null(ObjectionTo("t"));
+
+        // A write would be refused earlier, because the topic is deleted.
+        string? ObjectionTo(string topic) => site.Cluster.Members[0].Call(member => member.Core.Queue.Outbox.Pressure
+            .AdmitAsync([OutboxMessage.TryDecode(Send(topic, "k", "1").Operation.Operand)!], default).AsTask());
     });
 
     [Theory]
@@ -236,6 +308,9 @@ public sealed class OutboxTests(Simulator simulator)
                 _ => row,
             };
         }
+
+        public void Limit(BacklogLimits limits) =>
+            Cluster.Members.ForEach(member => member.Running!.Core.Queue.Outbox.Pressure.Limits = limits);
 
         public long ReadTopicId() => Cluster.Members[0].Running!.Core.Queue.Catalog.View.FindTopic("t")!.Id;
 

@@ -23,7 +23,7 @@ internal sealed class StateFolder
     private CheckpointId? _claimed;
     private CheckpointId? _adopted;
 
-    /// <summary>Opens the directory, and deletes what an interrupted checkpoint, installation or deletion left.</summary>
+    /// <summary>Opens the directory, and deletes what interrupted work has left.</summary>
     public StateFolder(IFileSystem files, string dataPath, GroupId group)
     {
         Files = files;

@@ -27,6 +27,9 @@ internal enum Question : byte
     /// <summary>The receiver keeps its files of messages for a backup, and may let writes to the queue wait.</summary>
     Backup = 15,
 
+    /// <summary>The receiver limits the messages of writes for a second, or ends that.</summary>
+    Backlog = 16,
+
     /// <summary>The receiver reports the time of its system clock.</summary>
     Clock = 20,
 

@@ -37,9 +37,9 @@ internal static class AddedColumns
             if (IsNumber(column.Default) && Try(column) is [var existing, var added])
             {
                 throw new InvalidOperationException(
-                    $"CreateTables adds {column.Table}.{column.Name} with DEFAULT {column.Default}. SQLite gives existing "
-                    + $"rows {existing} and new rows {added}, so the stores would differ. Write DEFAULT {existing}, or "
-                    + "declare the column as REAL. The database is unchanged.");
+                    $"CreateTables adds {column.Table}.{column.Name} with DEFAULT {column.Default}. SQLite gives "
+                    + $"existing rows {existing} and new rows {added}, so the stores would differ. Write DEFAULT "
+                    + $"{existing}, or declare the column as REAL. The database is unchanged.");
             }
         }
     }

@@ -1,3 +1,5 @@
+using Sampan.Regions.Machine.Outbox;
+
 namespace Sampan.Queue.Outbox;
 
 /// <summary>
@@ -11,6 +13,7 @@ internal sealed class HeldTopics(TimeProvider time)
     // Guards the fields below.
     private readonly Lock _gate = new();
     private readonly SortedDictionary<string, (string Reason, long Since)> _held = new(StringComparer.Ordinal);
+    private readonly SortedDictionary<string, long> _skippedBytes = new(StringComparer.Ordinal);
     private bool _hasReleased;
 
     /// <summary>Holds a topic, or renews the reason.</summary>
@@ -30,6 +33,7 @@ internal sealed class HeldTopics(TimeProvider time)
             foreach (var topic in topics)
             {
                 _hasReleased |= _held.Remove(topic);
+                _skippedBytes.Remove(topic);
             }
         }
     }
@@ -45,6 +49,37 @@ internal sealed class HeldTopics(TimeProvider time)
             var mustRewind = _hasReleased;
             _hasReleased = false;
             return (new(_held.Keys, StringComparer.Ordinal), mustRewind);
+        }
+    }
+
+    /// <summary>Counts those rows of a page that stay.</summary>
+    public void Count(List<OutboxRow> rows)
+    {
+        lock (_gate)
+        {
+            foreach (var row in rows.Where(row => _held.ContainsKey(row.Message.Topic)))
+            {
+                var bytes = _skippedBytes.GetValueOrDefault(row.Message.Topic);
+                _skippedBytes[row.Message.Topic] = bytes + BacklogLimits.Weigh(rows: 1, row.SizeBytes);
+            }
+        }
+    }
+
+    /// <summary>Forgets the counts, because the relay reads all rows again.</summary>
+    public void ResetCounts()
+    {
+        lock (_gate)
+        {
+            _skippedBytes.Clear();
+        }
+    }
+
+    /// <summary>Lists what <see cref="Count"/> has counted.</summary>
+    public (string Name, long Bytes)[] ListCounts()
+    {
+        lock (_gate)
+        {
+            return [.. _skippedBytes.Select(topic => (topic.Key, topic.Value))];
         }
     }
 

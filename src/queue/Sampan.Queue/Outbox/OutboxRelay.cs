@@ -20,7 +20,7 @@ internal sealed class OutboxRelay(QueueStore queue, StoreHost host)
 
     private readonly StoredOutbox _outbox = new(host, queue.Options.RequestTimeout);
 
-    // Guards the counter.
+    // Guards the counter, and the progress of a term.
     private readonly Lock _gate = new();
     private long _delivered;
     private Term? _term;
@@ -31,6 +31,24 @@ internal sealed class OutboxRelay(QueueStore queue, StoreHost host)
 
     /// <summary>Lists the topics whose messages have waited for at least a time, and why. Any thread.</summary>
     public List<(string Topic, string Reason)> ListHeld(TimeSpan age) => _term?.Held.List(age) ?? [];
+
+    /// <summary>
+    /// Returns the rows that wait for this member. Those that an earlier leader has left count only if their topic is
+    /// held. Any thread.
+    /// </summary>
+    public Backlog Measure()
+    {
+        if (_term is not { } term || host.StatusOf(term.Leadership.Region)?.IsLeader != true)
+        {
+            return Backlog.None;
+        }
+
+        var stored = WeighStored(term.Leadership.Region);
+        lock (_gate)
+        {
+            return new(Math.Max(0, stored - term.PassedBytes), term.Held.ListCounts());
+        }
+    }
 
     /// <summary>Declares the job.</summary>
     public StoreJob Declare() => StoreJob.Every(_interval, "send the messages of writes", StepAsync) with
@@ -45,7 +63,7 @@ internal sealed class OutboxRelay(QueueStore queue, StoreHost host)
             BeginRetry(term);
 
             // A row that is stored from now on changes this number, and triggers the next step.
-            var stored = queue.Regions.Machines.Find(term.Leadership.Region)?.Deadlines.StoredMessages;
+            var stored = WeighStored(term.Leadership.Region);
             var (skipped, mustRewind) = term.Held.TakeSkipped();
             if (mustRewind)
             {
@@ -63,6 +81,14 @@ internal sealed class OutboxRelay(QueueStore queue, StoreHost host)
                 var page = await MoveAsync(start, topic => !skipped.Contains(topic), term.Held.Hold, stopping)
                     .ConfigureAwait(false);
                 term.Stored = stored;
+                term.Held.Count(page.Rows);
+                lock (_gate)
+                {
+                    var passed = term.PassedBytes + BacklogLimits.Weigh(page.Rows.Count, page.SizeBytes);
+                    term.PassedBytes = page.Next is null ? Math.Max(passed, stored) : passed;
+                    term.PassedBytes = Math.Min(term.PassedBytes, WeighStored(term.Leadership.Region));
+                }
+
                 term.Rest = page.Next;
                 term.End = page.Rows is [.., var row] ? KeyRange.Of(row.Key).End : term.End;
             }
@@ -74,6 +100,10 @@ internal sealed class OutboxRelay(QueueStore queue, StoreHost host)
             }
         }
     }
+
+    private long WeighStored(GroupId region) => queue.Regions.Machines.Find(region)?.Deadlines is { } counts
+        ? BacklogLimits.Weigh(counts.StoredMessages, counts.StoredMessageBytes)
+        : 0;
 
     // Returns what the relay knows while this member leads the region of new rows; null if it does not.
     private Term? FindTerm()
@@ -90,7 +120,12 @@ internal sealed class OutboxRelay(QueueStore queue, StoreHost host)
         }
 
         var leadership = new Leadership(_region, status.Term, report.Version);
-        return _term = _term?.Leadership == leadership ? _term : new Term(leadership, queue.Time);
+        if (_term?.Leadership != leadership)
+        {
+            _term = new Term(leadership, queue.Time) { PassedBytes = WeighStored(_region) };
+        }
+
+        return _term;
 
         bool IsLed(GroupId region) => machines.Find(region)?.Report.Serves(OutboxKeys.Next.Span) == true
             && host.StatusOf(region) is { IsLeader: true, Failure: null };
@@ -184,13 +219,17 @@ internal sealed class OutboxRelay(QueueStore queue, StoreHost host)
         // Where the next page begins; null if the last page has reached the end of the rows.
         public ReadOnlyMemory<byte>? Rest { get; set; } = ReadOnlyMemory<byte>.Empty;
 
-        // The replica's count of messages before the last page was read.
+        // The weight of all rows that the replica had stored before the last page was read.
         public long? Stored { get; set; }
+
+        // The part of that weight which the relay has read, or which was stored before the term.
+        public long PassedBytes { get; set; }
 
         public long RetriedAt { get; set; }
 
         public void Rewind()
         {
+            Held.ResetCounts();
             End = default;
             Rest = ReadOnlyMemory<byte>.Empty;
         }

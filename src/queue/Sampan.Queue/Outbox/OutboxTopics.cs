@@ -23,6 +23,9 @@ internal sealed class OutboxTopics(QueueStore queue) : IOutboxTopics
     // The topics that their first use is creating.
     private readonly ConcurrentDictionary<string, Task> _creations = new(StringComparer.Ordinal);
 
+    /// <summary>Refuses messages while too many wait.</summary>
+    public BackPressure Pressure { get; } = new(queue.Time);
+
     /// <summary>Returns a message as the queue stores it.</summary>
     public static BatchMessage Convert(OutboxMessage message, long position, long timeTicks)
     {
@@ -54,11 +57,16 @@ internal sealed class OutboxTopics(QueueStore queue) : IOutboxTopics
     /// <inheritdoc/>
     public async ValueTask AdmitAsync(List<OutboxMessage> messages, CancellationToken cancellation)
     {
-        if (FindProblem(messages, queue.Catalog.View) is null)
+        if (FindProblem(messages, queue.Catalog.View) is not null)
         {
-            return;
+            await RequireTopicsAsync(messages, cancellation).ConfigureAwait(false);
         }
 
+        await Pressure.AdmitAsync(messages, cancellation).ConfigureAwait(false);
+    }
+
+    private async Task RequireTopicsAsync(List<OutboxMessage> messages, CancellationToken cancellation)
+    {
         CatalogView view;
         try
         {

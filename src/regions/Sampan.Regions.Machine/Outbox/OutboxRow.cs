@@ -23,6 +23,9 @@ internal readonly record struct OutboxRow(
     /// <summary>The ID of the topic for which <see cref="Partition"/> was chosen; null if it is not stored.</summary>
     public long? TopicId { get; init; }
 
+    /// <summary>The size of the value from which it was decoded.</summary>
+    public int SizeBytes { get; init; }
+
     /// <summary>The key.</summary>
     public byte[] Key => OutboxKeys.Of((ulong)Position);
 
@@ -58,7 +61,7 @@ internal readonly record struct OutboxRow(
         // After a position from the future, a partition would take later messages for duplicates.
         return OutboxKeys.PositionOf(key) is { } position && (ulong)position <= revision
             && format == Format && reader.IsComplete && message is not null
-                ? new(position, revision, timeTicks, message, partition) { TopicId = topicId }
+                ? new(position, revision, timeTicks, message, partition) { TopicId = topicId, SizeBytes = value.Length }
                 : null;
     }
 

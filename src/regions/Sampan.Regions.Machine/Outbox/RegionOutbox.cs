@@ -11,6 +11,9 @@ internal sealed class RegionOutbox(RegionKeys keys, PendingChanges pending)
     /// <summary>How many rows this replica has begun to store. A write that fails takes its rows back.</summary>
     public long Stored { get; private set; }
 
+    /// <summary>The size of these rows.</summary>
+    public long StoredBytes { get; private set; }
+
     /// <summary>Returns how many revisions a write uses. Each message gets one as its position.</summary>
     public static ulong CountRevisions(ReadOnlySpan<WriteOperation> operations)
     {
@@ -35,6 +38,7 @@ internal sealed class RegionOutbox(RegionKeys keys, PendingChanges pending)
         var row = OutboxRow.Encode(state.TimeTicks, operation.Operand.Span);
         pending.Put(keys.Key(key), new StoredValue(revision, row).Encode());
         Stored++;
+        StoredBytes += row.Length;
         return RegionStatus.Done;
     }
 }

@@ -29,7 +29,7 @@ internal sealed class ProblemAlarms(ProblemList problems, Func<string, bool> isU
             Item = "placement",
             Delay = _delay,
         },
-        new("cluster.outbox", ["outbox_blocked"]) { Delay = _delay },
+        new("cluster.outbox", ["outbox_blocked", "outbox_backlog"]) { Delay = _delay },
         new("cluster.retention", ["messages_overdue"]) { Delay = _delay },
         new("cluster.space", ["quota", "etcd_alarm"]) { Item = "quota" },
         new("cluster.limits", ["limit"]) { Delay = _delay },

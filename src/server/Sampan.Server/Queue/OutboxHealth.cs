@@ -13,22 +13,42 @@ internal static class OutboxHealth
 
     private static readonly TimeSpan _patience = TimeSpan.FromSeconds(10);
 
+    private static readonly Problem _overload = new(
+        "outbox_backlog",
+        Severity.Warning,
+        "messages",
+        "Writes send messages faster than their topics store them, so these writes are slowed down.",
+        "Send fewer or smaller messages with writes, or give the members faster disks and more CPU time.");
+
     /// <summary>Writes the metrics with their current values.</summary>
-    public static void Write(MetricsText text, OutboxRelay relay)
+    public static void Write(MetricsText text, OutboxRelay relay, BackPressure pressure)
     {
         text.Counter(
             "sampan_outbox_messages_total",
             "Messages of writes that this member has moved to their topics.",
             relay.Delivered);
         text.Gauge(
+            "sampan_outbox_waiting_bytes",
+            "Size of the messages of writes that wait for this member's relay, with 1 KiB more for each.",
+            relay.Measure().TotalBytes);
+        text.Counter(
+            "sampan_outbox_delayed_messages_total",
+            "Messages of writes that this member has delayed, because too many were waiting.",
+            pressure.Counts.Delayed);
+        text.Counter(
+            "sampan_outbox_refused_messages_total",
+            "Messages of writes that this member has refused, because too many were waiting.",
+            pressure.Counts.Refused);
+        text.Gauge(
             "sampan_outbox_blocked_topics",
             "Topics to which this member cannot move the messages of writes.",
             relay.ListHeld(TimeSpan.Zero).Count(held => held.Topic is not HeldTopics.WrongKeys));
     }
 
-    /// <summary>Returns a problem for each topic whose messages have waited too long.</summary>
-    public static IEnumerable<Problem> FindProblems(OutboxRelay relay) =>
-        relay.ListHeld(_patience).Take(ProblemsMax).Select(held => Describe(held.Topic, held.Reason));
+    /// <summary>Returns a problem for each topic whose messages have waited too long, and one for overload.</summary>
+    public static IEnumerable<Problem> FindProblems(OutboxRelay relay, BacklogJob backlog) => relay.ListHeld(_patience)
+        .Take(ProblemsMax).Select(held => Describe(held.Topic, held.Reason))
+        .Concat(backlog.WasBehind(_patience) ? [_overload] : []);
 
     private static Problem Describe(string topic, string reason) => topic is HeldTopics.WrongKeys
         ? new(

@@ -35,6 +35,7 @@ internal sealed class QueuePart : ServerPart, IDisposable
     private readonly QueueJobs _jobs;
     private readonly CompactionJob _compaction;
     private readonly OutboxRelay _relay;
+    private readonly BacklogJob _backlog;
     private StoreKafka? _kafka;
 
     /// <summary>Creates the part. No file is created before the first topic.</summary>
@@ -45,6 +46,7 @@ internal sealed class QueuePart : ServerPart, IDisposable
         _jobs = new QueueJobs(Store, member.Host, new ExpiryAlarms(alarms, member.Logger).ReportAsync);
         _compaction = new CompactionJob(Store, member.Host);
         _relay = new OutboxRelay(Store, member.Host);
+        _backlog = new BacklogJob(Store, member.Host, _relay);
         member.Host.Questions.AnswerLater(Question.Backup, Store.Holds.AnswerAsync);
     }
 
@@ -75,6 +77,7 @@ internal sealed class QueuePart : ServerPart, IDisposable
             new DelayJob(Store, _member.Host, _member.Logger).Declare(),
             _compaction.Declare(),
             _relay.Declare(),
+            _backlog.Declare(),
         ];
         return [.. ofData.Select(job => job with { Needs = CatalogAccess.Id }), .. _kafka?.DeclareJobs(_member.Host)
             ?? []];
@@ -82,7 +85,7 @@ internal sealed class QueuePart : ServerPart, IDisposable
 
     /// <inheritdoc/>
     public override IEnumerable<Problem> FindProblems() => QueueLimits.FindProblems(QueueLimits.Get(Store, _kafka))
-        .Concat(FindMissingListeners(Store)).Concat(OutboxHealth.FindProblems(_relay))
+        .Concat(FindMissingListeners(Store)).Concat(OutboxHealth.FindProblems(_relay, _backlog))
         .Concat(RetentionHealth.FindProblems(_jobs.Overdue))
         .Concat(_kafka?.Metrics.Recent.Find(_member.Options.Name) ?? []).Concat(FindShortfalls().Take(1))
         .Concat(_compaction.GetProblems() is [var first, ..] all ? [Describe(first, all.Length)] : []);
@@ -91,7 +94,7 @@ internal sealed class QueuePart : ServerPart, IDisposable
     public override Task WriteMetricsAsync(MetricsText text, CancellationToken cancellation)
     {
         _kafka?.Metrics.Write(text);
-        OutboxHealth.Write(text, _relay);
+        OutboxHealth.Write(text, _relay, Store.Outbox.Pressure);
         return new QueueMetrics(Store, _kafka).WriteAsync(text, cancellation);
     }
 

@@ -16,6 +16,9 @@ internal sealed class StoredOutbox(StoreHost host, TimeSpan requestTimeout)
     // The operation that stores the partition of a row, with the share of a step.
     private const int OperationBytesMax = 128;
 
+    // The relay needs four round trips for a page, however large it is.
+    private const int PageBytes = 4 * RegionLimits.PageBytes;
+
     private readonly Lazy<KeyValueStore> _keys = new(() => new(
         new RegionDirectory(group => new RegionChannel(group, host), requestTimeout, host.Time)
         {
@@ -27,21 +30,26 @@ internal sealed class StoredOutbox(StoreHost host, TimeSpan requestTimeout)
     /// <summary>Reads the next rows from a key on. An empty key stands for the first row.</summary>
     public async Task<Page> ReadAsync(ReadOnlyMemory<byte> start, CancellationToken cancellation)
     {
-        var range = OutboxKeys.All.Within(KeyRange.From(start));
         var keysMax = Math.Clamp(host.CommandBytesMax / OperationBytesMax, 1, RegionLimits.KeysMax);
-        var (found, next) = await _keys.Value
-            .ReadPageAsync(range, keysMax, isBack: false, ReadConsistency.PageByPage, cancellation)
-            .ConfigureAwait(false);
-        var page = new Page { Next = next };
-        foreach (var pair in found)
+        var page = new Page { Next = start };
+        while (page.Next is { } rest && keysMax > 0 && page.SizeBytes < PageBytes)
         {
-            if (OutboxRow.TryDecode(pair.Key.Span, pair.Revision, pair.Value.Memory) is { } row)
+            var range = OutboxKeys.All.Within(KeyRange.From(rest));
+            (var found, page.Next) = await _keys.Value
+                .ReadPageAsync(range, keysMax, isBack: false, ReadConsistency.PageByPage, cancellation)
+                .ConfigureAwait(false);
+            foreach (var pair in found)
             {
-                page.Rows.Add(row);
-            }
-            else
-            {
-                page.HasWrongKey = true;
+                keysMax--;
+                page.SizeBytes += pair.Value.Memory.Length;
+                if (OutboxRow.TryDecode(pair.Key.Span, pair.Revision, pair.Value.Memory) is { } row)
+                {
+                    page.Rows.Add(row);
+                }
+                else
+                {
+                    page.HasWrongKey = true;
+                }
             }
         }
 
@@ -61,7 +69,7 @@ internal sealed class StoredOutbox(StoreHost host, TimeSpan requestTimeout)
         || (await _keys.Value.ExecuteAsync(writes, isOfLock: false, cancellation).ConfigureAwait(false))
         .Succeeded;
 
-    /// <summary>Some rows without a gap, from one point in time.</summary>
+    /// <summary>Some rows. Only rows that a relay has delivered can be missing between them.</summary>
     internal sealed class Page
     {
         /// <summary>The rows, in their order.</summary>
@@ -70,7 +78,10 @@ internal sealed class StoredOutbox(StoreHost host, TimeSpan requestTimeout)
         /// <summary>Whether a key among them is no row.</summary>
         public bool HasWrongKey { get; set; }
 
+        /// <summary>The size of all values.</summary>
+        public long SizeBytes { get; set; }
+
         /// <summary>Where the rest begins; null if there is none.</summary>
-        public ReadOnlyMemory<byte>? Next { get; init; }
+        public ReadOnlyMemory<byte>? Next { get; set; }
     }
 }
