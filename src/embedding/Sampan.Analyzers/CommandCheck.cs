@@ -14,6 +14,7 @@ internal static class CommandCheck
         {
             var findings = new Findings($"The command {type.Name}", type, context.ReportDiagnostic);
             var command = new Value { Type = type };
+            CheckInitialValues(code, state, context);
 
             // This analysis ignores the state and the conditions, so it is fast, and most commands need no other.
             var first = new Analysis(code, Purpose.Determinism, findings, context.CancellationToken);
@@ -37,6 +38,25 @@ internal static class CommandCheck
                     findings.Add(Rules.LateRefusal, refusal.Site, refusal.Throw, Findings.LineOf(change));
                 }
             }
+        }
+    }
+
+    // Each store creates the first state itself.
+    private static void CheckInitialValues(SourceCode code, ITypeSymbol state, SymbolAnalysisContext context)
+    {
+        if (state is not INamedTypeSymbol { DeclaringSyntaxReferences.IsEmpty: false } type
+            || !code.TryClaim(type) || code.IsDurable(type))
+        {
+            return;
+        }
+
+        var findings = new Findings($"The state {type.Name}", type, context.ReportDiagnostic);
+        var starts = type.GetMembers().Where(member => member is { IsStatic: false, IsImplicitlyDeclared: false }
+            && member is IFieldSymbol or IPropertySymbol && code.Members.IsStored(member));
+        foreach (var initializer in starts.Select(code.FunctionOf).OfType<Function>())
+        {
+            new Analysis(code, Purpose.Determinism, findings, context.CancellationToken)
+                .Run(initializer, new Value { Type = type }, Value.Unknown);
         }
     }
 }

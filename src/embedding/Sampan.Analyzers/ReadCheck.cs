@@ -32,6 +32,11 @@ internal static class ReadCheck
 
             var findings = new Findings(
                 "This read", argument.Syntax.GetLocation(), [read.Syntax], context.ReportDiagnostic);
+            if (read.Operations.OfType<IAwaitOperation>().FirstOrDefault() is { Syntax: var wait })
+            {
+                findings.Add(Rules.Escape, findings.IsOwn(wait) ? wait : null, wait, "a function that awaits");
+            }
+
             new Analysis(code, PurposeFor(code, state), findings, context.CancellationToken)
                 .Run(read, Value.Outside, code.Members.ValueOf(state));
         }

@@ -6,6 +6,7 @@ namespace Sampan.Analyzers.Code;
 /// <summary>Finds the code of one compilation that a call runs. All analyses share it, on any thread.</summary>
 internal sealed class SourceCode(Compilation compilation)
 {
+    private readonly ConcurrentDictionary<ISymbol, bool> _claimed = new(SymbolEqualityComparer.Default);
     private readonly ConcurrentDictionary<ISymbol, Function?> _members = new(SymbolEqualityComparer.Default);
     private readonly ConcurrentDictionary<ControlFlowGraph, Function> _nested = new();
     private readonly ConcurrentDictionary<SyntaxTree, SemanticModel> _models = new();
@@ -40,6 +41,9 @@ internal sealed class SourceCode(Compilation compilation)
             }
         }
     }
+
+    /// <summary>Returns true for only one of the callers that pass a state, so that it is checked once.</summary>
+    public bool TryClaim(ITypeSymbol state) => _claimed.TryAdd(state.OriginalDefinition, true);
 
     /// <summary>Whether a state can be on disk. A command can also name a base type or an interface of it.</summary>
     public bool IsDurable(ITypeSymbol state)

@@ -14,9 +14,12 @@ internal sealed partial class BlockRun
         ImmutableArray<Value> arguments,
         IOperation? instance)
     {
+        var outlivesCommand = receiver.Origin == Origin.Outside
+            || (receiver.Type is null && instance is IMemberReferenceOperation held && !_members.IsStored(held.Member));
+
         // The application's own TimeProvider or Random can be deterministic.
         if (analysis.Purpose == Purpose.Determinism && receiver.Type?.IsOfDotNet() != false
-            && Nondeterminism.RuleFor(method, receiver.Origin == Origin.Outside) is { } rule)
+            && Nondeterminism.RuleFor(method, outlivesCommand) is { } rule)
         {
             Report(rule, operation, Nondeterminism.NameOf(method));
         }

@@ -61,8 +61,8 @@ internal static class Containers
             return method.OriginalDefinition.ReturnType.Name is "IEnumerable" or "IOrderedEnumerable";
         }
 
-        var returnsCopies = method.ContainingType.Name is "ConcurrentDictionary";
-        return method.Name is "get_Keys" or "get_Values" or "AsReadOnly" && !returnsCopies;
+        var returnsCopies = method.ContainingType.Name is "ConcurrentDictionary" or "ImmutableList";
+        return method.Name is "get_Keys" or "get_Values" or "AsReadOnly" or "Reverse" && !returnsCopies;
     }
 
     /// <summary>Whether writing to the result of a method writes to its collection, as with a span.</summary>
@@ -80,6 +80,7 @@ internal static class Containers
         {
             "Add" or "Remove" or "TryAdd" or "TryRemove" or "TryUpdate" or "TryDequeue" or "TryPop" or "TryTake"
                 when returnsBoolean => Effect.ChangeIfTrue,
+            "Reverse" when !method.ReturnsVoid => Effect.None,
             "RemoveAll" or "RemoveWhere" or "GetOrAdd" or "GetValueRefOrAddDefault" => Effect.ChangeIfFound,
             "Add" or "AddRange" or "AddFirst" or "AddLast" or "AddBefore" or "AddAfter" or "AddOrUpdate" or "Insert"
                 or "InsertRange" or "Remove" or "RemoveAt" or "RemoveRange" or "RemoveFirst" or "RemoveLast" or "Clear"
