@@ -1,6 +1,5 @@
 using System.CommandLine;
 using Sampan.Cli.Commands;
-using Sampan.MultiRaft.Abstractions;
 using Command = System.CommandLine.Command;
 
 namespace Sampan.Cli.Groups;
@@ -47,27 +46,13 @@ internal static class GroupDrainCommand
         return command;
     }
 
-    private static async Task<int> RunAsync(
-        GroupTarget target, ParseResult parsed, ulong store, ulong to, CancellationToken cancellation)
-    {
-        using var client = new SampanClient(target.Connection.ClientOptionsOf(parsed));
-        try
+    private static Task<int> RunAsync(
+        GroupTarget target, ParseResult parsed, ulong store, ulong to, CancellationToken cancellation) =>
+        StoreChange.RunAsync(target, parsed, async client =>
         {
             var groups = await client.Group(0).DrainAsync(store, to, cancellation);
-            await Running.WriteLineAsync(
-                parsed.InvocationConfiguration.Output,
-                groups == 0
-                    ? $"Store {store} has no groups."
-                    : $"Store {store} has left {groups} {(groups == 1 ? "group" : "groups")}.");
-            return 0;
-        }
-        catch (RaftException exception)
-        {
-            return await Running.FailAsync(parsed.InvocationConfiguration, $"{exception.Message.TrimEnd('.')}.");
-        }
-        catch (OperationCanceledException)
-        {
-            return GroupCommand.InterruptedCode;
-        }
-    }
+            return groups == 0
+                ? $"Store {store} has no groups."
+                : $"Store {store} has left {StoreChange.Count(groups)}.";
+        });
 }

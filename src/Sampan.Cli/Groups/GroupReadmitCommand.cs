@@ -1,6 +1,5 @@
 using System.CommandLine;
 using Sampan.Cli.Commands;
-using Sampan.MultiRaft.Abstractions;
 using Command = System.CommandLine.Command;
 
 namespace Sampan.Cli.Groups;
@@ -32,27 +31,13 @@ internal static class GroupReadmitCommand
         return command;
     }
 
-    private static async Task<int> RunAsync(
-        GroupTarget target, ParseResult parsed, ulong store, CancellationToken cancellation)
-    {
-        using var client = new SampanClient(target.Connection.ClientOptionsOf(parsed));
-        try
+    private static Task<int> RunAsync(
+        GroupTarget target, ParseResult parsed, ulong store, CancellationToken cancellation) =>
+        StoreChange.RunAsync(target, parsed, async client =>
         {
             var groups = await client.Group(0).ReadmitAsync(store, cancellation);
-            await Running.WriteLineAsync(
-                parsed.InvocationConfiguration.Output,
-                groups == 0
-                    ? $"Store {store} already has all its groups."
-                    : $"Store {store} is readmitted to {groups} {(groups == 1 ? "group" : "groups")}.");
-            return 0;
-        }
-        catch (RaftException exception)
-        {
-            return await Running.FailAsync(parsed.InvocationConfiguration, $"{exception.Message.TrimEnd('.')}.");
-        }
-        catch (OperationCanceledException)
-        {
-            return GroupCommand.InterruptedCode;
-        }
-    }
+            return groups == 0
+                ? $"Store {store} already has all its groups."
+                : $"Store {store} is readmitted to {StoreChange.Count(groups)}.";
+        });
 }
