@@ -45,8 +45,9 @@ public sealed class Groups<TState>
 
     /// <summary>
     /// Creates a group on the three stores with the fewest groups, or on all stores if there are fewer. Call it on any
-    /// store. It does nothing if the group exists, so you can repeat it. A new group needs an answer from every store,
-    /// because a silent store may have a group with that number. Otherwise this throws a <see cref="RaftException"/>.
+    /// store. It returns when the group has started, and does nothing if the group exists, so you can repeat it. A new
+    /// group needs an answer from every store, because a silent store may have a group with that number. Otherwise
+    /// this throws a <see cref="RaftException"/>.
     /// </summary>
     public Task<Group<TState>> CreateAsync(ulong group, CancellationToken cancellation = default) =>
         CreateOnAsync(group, voters: null, cancellation);
@@ -71,8 +72,8 @@ public sealed class Groups<TState>
 
     /// <summary>
     /// Deletes a group with its data on all stores, for good: its number cannot be used again. Call it on any one
-    /// store. If a member is down, it throws a <see cref="RaftException"/> and deletes nothing. If the outcome of a
-    /// failure is unknown, call it again. Does nothing if no store has the group.
+    /// store. If a member of a group that has started is down, it throws a <see cref="RaftException"/> and deletes
+    /// nothing. If the outcome of a failure is unknown, call it again. Does nothing if no store has the group.
     /// </summary>
     public async Task DeleteAsync(ulong group, CancellationToken cancellation = default)
     {

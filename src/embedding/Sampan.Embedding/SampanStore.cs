@@ -263,6 +263,10 @@ public sealed class SampanStore : IAsyncDisposable
         var peers = EmbeddedSettings.PeersOf(changed);
         Host.Transport?.SetPeers(peers);
         Summaries.Listed = peers;
+        if (Host.IsOpen)
+        {
+            Host.Store.SetListed([.. peers.Select(peer => peer.Store)]);
+        }
     }
 
     /// <summary>

@@ -195,6 +195,9 @@ internal sealed class MultiRaftStore : IGroupDirectory
     internal Incarnation? IncarnationOf(StoreId store) =>
         _workers.Membership.View is var view && view.HasConnected(store) ? view.NewcomerAt(store).Incarnation : null;
 
+    /// <summary>Replaces the stores that the settings name. They may connect before they are members.</summary>
+    internal void SetListed(StoreId[] stores) => _workers.Identity.SetListed(stores);
+
     private ValueTask Post(
         RequestKind kind, GroupId group, Configuration? initial, CancellationToken cancellation)
     {

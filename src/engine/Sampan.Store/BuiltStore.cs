@@ -71,6 +71,9 @@ public sealed class BuiltStore : IDisposable
     /// <inheritdoc cref="MultiRaftStore.IncarnationOf"/>
     internal Incarnation? IncarnationOf(StoreId store) => _store.IncarnationOf(store);
 
+    /// <inheritdoc cref="MultiRaftStore.SetListed"/>
+    internal void SetListed(StoreId[] stores) => _store.SetListed(stores);
+
     /// <summary>Sets the function that decides whether the votes of a store count, before the start.</summary>
     internal void CountVotesIf(Func<StoreId, bool> mayElect) => _store.Inbox.MayElect = mayElect;
 

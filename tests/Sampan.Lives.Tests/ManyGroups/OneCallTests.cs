@@ -10,6 +10,80 @@ namespace Sampan.Lives.Tests.ManyGroups;
 [Collection(Simulator.Shared)]
 public sealed class OneCallTests(Simulator simulator)
 {
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    [InlineData(3)]
+    public Task The_first_group_survives_the_loss_of_a_voter_as_soon_as_it_is_created(ulong lost) =>
+        simulator.RunAsync(world =>
+        {
+            var fleet = new Fleet(world, founders: 3);
+            fleet.Create(1, group: 100);
+            fleet[lost].Kill();
+
+            Assert.Equal(0, fleet.Append(lost == 1 ? 2UL : 1, group: 100));
+        });
+
+    [Fact]
+    public Task Stores_that_share_a_group_start_the_next_one_without_an_election_timeout() => simulator.RunAsync(world =>
+    {
+        var fleet = new Fleet(world, founders: 3, version: 1);
+        var begin = world.Timeline.Now;
+
+        Array.ForEach<ulong>([100, 101, 102, 103, 104], group => fleet.Create(1, group));
+
+        Assert.InRange(world.Timeline.Now.Since(begin).TotalSeconds, 0, 1);
+    });
+
+    [Fact]
+    public Task A_voter_must_be_in_the_settings() => simulator.RunAsync(world =>
+    {
+        var fleet = new Fleet(world, founders: 3);
+
+        var refusal = fleet[1].Call(store => store.Groups<Journal>().CreateAsync(100, [1, 2, 77]));
+
+        Assert.Contains("its voter 77 is not in Stores. The stores are 1, 2, 3", refusal);
+        Assert.Empty(fleet.Holders(100));
+    });
+
+    [Fact]
+    public Task A_group_that_has_never_started_is_deleted_without_its_lost_voter() => simulator.RunAsync(world =>
+    {
+        var fleet = new Fleet(world, founders: 3);
+        fleet[3].Kill();
+        fleet.Create(1, 100, 1, 2, 3);
+        world.Pass(TimeSpan.FromSeconds(10));
+        Assert.NotNull(fleet[1].FindProblem());
+
+        Assert.Null(fleet[2].Call(store => store.Groups<Journal>().DeleteAsync(100)));
+        fleet.AwaitHealth(1, 2);
+
+        // This store had the same call under way.
+        fleet[1].Kill();
+        fleet[2].Kill();
+        fleet.Start(3);
+        fleet.Create(3, 100, 1, 2, 3);
+        fleet.Start(1);
+        fleet.Start(2);
+        world.Await(() => fleet.Holders(100) is []);
+        fleet.Create(1, group: 101);
+    });
+
+    [Fact]
+    public Task A_store_that_running_stores_have_listed_gets_the_next_group() => simulator.RunAsync(world =>
+    {
+        var fleet = new Fleet(world, founders: 3);
+        fleet.Create(1, group: 100);
+        fleet.Listed.Add(4);
+        fleet.Running.ToList().ForEach(store => store.SetStores(fleet.SettingsOf(1).Stores));
+        fleet.Start(4);
+
+        fleet.Create(1, group: 101);
+
+        fleet.AssertIsOneGroup(101);
+        Assert.Contains(4UL, fleet.Holders(101));
+    });
+
     [Fact]
     public Task Groups_go_to_the_stores_with_the_fewest_groups() => simulator.RunAsync(world =>
     {
@@ -22,7 +96,8 @@ public sealed class OneCallTests(Simulator simulator)
         fleet.Do(1, store => Task.WhenAll(
             Enumerable.Range(200, 10).Select(group => store.Groups<Journal>().CreateAsync((ulong)group))));
 
-        Assert.All(fleet.Running, store => Assert.Equal(7, store.Raft.List().Count));
+        // A call can miss or double a group that is created while it asks the stores.
+        Assert.All(fleet.Running, store => Assert.InRange(store.Raft.List().Count, 6, 8));
         fleet.AssertIsOneGroup(209);
     });
 

@@ -31,13 +31,17 @@ internal sealed class DynamicCreation(StoreHost host, SampanOptions options, Sto
             return;
         }
 
+        RequireKnown(group, voters ?? []);
         if (voters?.Contains(options.Store) == true)
         {
             await CreateAsVoterAsync(group, voters, cancellation).ConfigureAwait(false);
         }
         else
         {
-            await RepeatAsync(limit => FoundAsync(group, voters, limit), cancellation).ConfigureAwait(false);
+            var found = await RepeatAsync(limit => FoundAsync(group, voters, limit), cancellation)
+                .ConfigureAwait(false);
+            var start = new GroupStart(host, group, found);
+            await RepeatAsync(start.RequireAsync, cancellation).ConfigureAwait(false);
         }
     }
 
@@ -58,11 +62,39 @@ internal sealed class DynamicCreation(StoreHost host, SampanOptions options, Sto
 
         // The health check already reports a group without a leader, and the next step tries again.
         Task attempts = Task.WhenAll(late.OrderBy(_ => host.NextRandom()).Take(FinishedMax)
-            .Select(status => FoundAsync(status.Group, StoreList.VotersOf(status.Configuration), stopping)));
+            .Select(status => FinishAsync(status, stopping)));
         await attempts.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (attempts.Exception?.InnerExceptions.All(failure => failure is RaftException) == false)
         {
             await attempts.ConfigureAwait(false);
+        }
+    }
+
+    private async Task FinishAsync(GroupStatus waiting, CancellationToken stopping)
+    {
+        try
+        {
+            await FoundAsync(waiting.Group, StoreList.VotersOf(waiting.Configuration), stopping).ConfigureAwait(false);
+        }
+        catch (RaftException refusal) when (refusal is
+        { Code: RaftErrorCode.InvalidChange, Outcome: RequestOutcome.NotApplied })
+        {
+            // The group was deleted before its start, while this store was down.
+            await host.Replicas.DeleteOwnAsync(waiting.Group).ConfigureAwait(false);
+        }
+    }
+
+    // A group with a mistyped voter could never start.
+    private void RequireKnown(GroupId group, ulong[] voters)
+    {
+        ulong[] known = [.. summaries.Listed.Select(peer => peer.Store.Value).Union([options.Store, .. host.Peers])];
+        if (voters.Except(known).ToArray() is [var unknown, ..])
+        {
+            throw new RaftException(
+                RaftErrorCode.InvalidChange,
+                RequestOutcome.NotApplied,
+                $"group {group} is not created, because its voter {unknown} is not in Stores. The stores are "
+                + string.Join(", ", known.Order()));
         }
     }
 

@@ -178,9 +178,12 @@ internal sealed class GroupPresence
             && one.Configuration.Members.ToArray().Any(member => member.Store == store)))
         {
             writer.UInt64(status.Group.Value);
-            writer.Byte((byte)(status.Failure is not null ? GroupCondition.Failed
-                : status.Leader == ReplicaId.None ? GroupCondition.Waiting
-                : GroupCondition.Led));
+            writer.Byte((byte)(status switch
+            {
+                { Failure: not null } => GroupCondition.Failed,
+                _ when status.Leader == ReplicaId.None => GroupCondition.Waiting,
+                _ => GroupCondition.Led,
+            }));
         }
 
         return writer.Finish();

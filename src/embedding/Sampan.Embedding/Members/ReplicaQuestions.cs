@@ -92,7 +92,7 @@ internal sealed class ReplicaQuestions(LocalStore host, StoreQuestions questions
         return [.. answers.Values.Select(ReplicaAnswer.TryDecode).OfType<ReplicaAnswer>()];
     }
 
-    /// <summary>Deletes all replicas of a group. It begins only when all members have answered.</summary>
+    /// <summary>Deletes all replicas of a group. If the group has started, all members must answer first.</summary>
     public async Task DeleteAsync(GroupId group, RequestRetries retries, CancellationToken cancellation)
     {
         var stores = await retries.SendAsync(group, RepeatedRequest.Read, FindStoresAsync, cancellation)
@@ -212,10 +212,27 @@ internal sealed class ReplicaQuestions(LocalStore host, StoreQuestions questions
         ulong[] all = [.. host.Peers.Union([_self])];
         var replicas = await ReadAsync(all, group, cancellation).ConfigureAwait(false);
         ulong[] stores = [.. replicas.Values.SelectMany(replica => replica.Stores).Distinct()];
+        if (stores.Length > 0 && await HasNeverStartedAsync(group, stores, cancellation).ConfigureAwait(false))
+        {
+            // It could never remove a lost store. A store that returns deletes its replica itself.
+            return [.. stores.Where(replicas.ContainsKey)];
+        }
+
         var silent = Array.Find(stores.Length > 0 ? stores : all, store => !replicas.ContainsKey(store));
         return silent == 0 ? stores : throw Retry(
             $"group {group} is not deleted, because store {silent} does not answer: start it, or remove it from the "
             + "group");
+    }
+
+    // Nothing is committed while a majority of the first voters has no entry.
+    private async Task<bool> HasNeverStartedAsync(GroupId group, ulong[] stores, CancellationToken cancellation)
+    {
+        byte[] body = [.. StoreQuestions.Encode(group.Value), .. StoreList.Encode([])];
+        var answers = await questions.AskAsync(stores, Question.Claim, body, TimeLimit, cancellation)
+            .ConfigureAwait(false);
+        var stages = answers.Values.Select(answer => ClaimAnswer.Decode(answer).Stage).ToList();
+        return stages.Contains(ReplicaStage.Founded) && !stages.Contains(ReplicaStage.Started)
+            && stages.Count(stage => stage is not ReplicaStage.Unprepared) > stores.Length / 2;
     }
 
     private async ValueTask<bool> DeleteOnAsync((GroupId Group, ulong[] Stores) on, CancellationToken cancellation)

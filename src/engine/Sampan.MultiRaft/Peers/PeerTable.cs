@@ -194,6 +194,14 @@ internal sealed partial class PeerTable
         }
     }
 
+    /// <summary>The settings now name these stores.</summary>
+    public void SetListed(IEnumerable<StoreId> stores)
+    {
+        _listed.Clear();
+        _listed.UnionWith(stores);
+        _view = null;
+    }
+
     /// <summary>
     /// A membership change that adds a store waits for a connection to it. Until the configuration names the store, it
     /// is accepted like one from the settings. The caller repeats the call while it waits.

@@ -129,6 +129,9 @@ internal sealed class IdentityWorker : IWorker, IRecordLog, IRecordWaiter
     /// </summary>
     public void Invite(StoreId store, string address) => Post(() => _table.Invite(store, address));
 
+    /// <summary>Any thread: see <see cref="PeerTable.SetListed"/>.</summary>
+    public void SetListed(StoreId[] stores) => Post(() => _table.SetListed(stores));
+
     /// <summary>Called by the group worker: this store's replica of a group was deleted.</summary>
     public void Removed(GroupId group) => Post(() => _table.Removed(group));
 
