@@ -25,7 +25,7 @@ public sealed class OneCallTests(Simulator simulator)
         });
 
     [Fact]
-    public Task Stores_that_share_a_group_start_the_next_one_without_an_election_timeout() => simulator.RunAsync(world =>
+    public Task Stores_that_share_a_group_start_the_next_one_at_once() => simulator.RunAsync(world =>
     {
         var fleet = new Fleet(world, founders: 3, version: 1);
         var begin = world.Timeline.Now;
