@@ -42,6 +42,20 @@ public sealed class LeaderReadTests
         Assert.Equal(Enumerable.Repeat((int)_leader.Store.Value, 3), asked);
     }
 
+    [Fact]
+    public void A_query_does_not_wait_for_a_silent_leader_that_was_replaced()
+    {
+        // The connections stay open, as after a power loss.
+        var silent = _leader.Group(1).Status.Replica;
+        _cluster.Network.Tap = (_, message) =>
+            message.Raft is { } raft && raft.From != silent && raft.To != silent ? message : null;
+        var read = Read(_follower);
+
+        _cluster.RunUntil(() => read.IsCompleted);
+
+        Assert.Equal(RaftErrorCode.LeaderChanged, CodeOf(read));
+    }
+
     [Theory]
     [InlineData(true)]
     [InlineData(false)]

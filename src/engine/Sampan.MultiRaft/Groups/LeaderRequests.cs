@@ -140,7 +140,7 @@ internal sealed class LeaderRequests
 
     /// <summary>
     /// Forwards a request to the leader, once. The leader always answers, unless the connection is lost, so a change of
-    /// the leader does not end the wait: it is what a transfer waits for.
+    /// the leader does not end the wait: it is what a transfer waits for. Only a query then fails, and can be retried.
     /// </summary>
     private void Forward(ControlCall call)
     {

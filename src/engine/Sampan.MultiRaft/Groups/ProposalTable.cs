@@ -178,8 +178,10 @@ internal sealed class ProposalTable
         _scratch.Clear();
         foreach (var request in _bySequence.Values)
         {
-            // A former leader still answers control requests, while it is connected.
-            var isAnswered = request.Kind != RequestKind.Propose && code == RaftErrorCode.LeaderChanged;
+            // A former leader still answers control requests, while it is connected. A query does not wait for that,
+            // because a silent leader stays connected for seconds, and the next leader can answer it.
+            var isAnswered = request.Kind is not (RequestKind.Propose or RequestKind.ReadFromLeader)
+                && code == RaftErrorCode.LeaderChanged;
             if (request.Position == default && request.ForwardedTo == leader && !isAnswered)
             {
                 _scratch.Add(request);
