@@ -23,7 +23,8 @@ internal sealed class HiddenNames(ReadOnlyMemory<byte> secret)
         "certificate_unusable", "users_unusable", "receivers_unusable", "peer_port_open", "disk_stalled", "disk_full",
         "disk_slow", "quota", "etcd_alarm", "memory", "disk_damaged", "file_damaged", "keys_damaged", "keys_replaced",
         "unavailable", "keys_blocked", "placement", "copies_missing", "few_voters", "part_missing", "keys_differ",
-        "learner_incomplete", "recovery_point_old", "requests_fail", "listener_missing", "outbox_backlog");
+        "learner_incomplete", "recovery_point_old", "requests_fail", "listener_missing", "outbox_backlog",
+        "kafka_address_shared");
 
     // The secret also signs tokens, so a name that a client chooses must never be signed with it.
     private readonly byte[] _key = HMACSHA256.HashData(secret.Span, "hidden names"u8);

@@ -85,6 +85,7 @@ internal sealed class QueuePart : ServerPart, IDisposable
 
     /// <inheritdoc/>
     public override IEnumerable<Problem> FindProblems() => QueueLimits.FindProblems(QueueLimits.Get(Store, _kafka))
+        .Concat(KafkaAddresses.FindShared(Store.Catalog.View.Members, Store.StoreId, _member.Text.NameOf))
         .Concat(FindMissingListeners(Store)).Concat(OutboxHealth.FindProblems(_relay, _backlog))
         .Concat(RetentionHealth.FindProblems(_jobs.Overdue))
         .Concat(_kafka?.Metrics.Recent.Find(_member.Options.Name) ?? []).Concat(FindShortfalls().Take(1))
