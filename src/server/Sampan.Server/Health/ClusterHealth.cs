@@ -113,8 +113,14 @@ internal sealed class ClusterHealth
     }
 
     /// <summary>Whether a group has fewer voters on members of the cluster than it should have.</summary>
-    public bool LacksCopies(GroupHealth group) => group.Voters.Count(Members.Contains)
-        < Math.Min(group.Plan.Voters, Math.Max(Voters.Length, group.Voters.Length));
+    public bool LacksCopies(GroupHealth group)
+    {
+        var wanted = Math.Min(group.Plan.Voters, Math.Max(Voters.Length, group.Voters.Length));
+
+        // Until a change ends, the group survives only as many failures as its former voters do.
+        var isGrowing = group.OutgoingVoters.Length > 0 && group.OutgoingVoters.Length < wanted;
+        return isGrowing || group.Voters.Count(Members.Contains) < wanted;
+    }
 
     /// <summary>Whether the majority of a region still counts a voter that the cluster has removed.</summary>
     public bool CountsRemovedVoter(GroupHealth group) =>

@@ -54,6 +54,7 @@ public sealed class ClusterHealthTests
     [InlineData("nuu", "123", true, "member_behind", false)]
     [InlineData("nuur", "234", true, "copies_missing", false)]
     [InlineData("nuu", "23", true, "copies_missing", false)]
+    [InlineData("uuu", "123/12", true, "copies_missing", false)]
     [InlineData("uuurr", "12345", true, "copies_missing", true)]
     [InlineData("nuur", "234", false, "unavailable", true)] // A broken group keeps no member unready.
     [InlineData("uuu", "123", false, "unavailable", true)]
