@@ -184,8 +184,9 @@ internal sealed class SnapshotScan(WriteCoordinator coordinator)
         return page.Status == RegionStatus.Done ? page : throw new RaftException(
             RaftErrorCode.Unavailable,
             RequestOutcome.NotApplied,
-            $"Region {RegionNumber.Of(region)} no longer has the snapshot: a replica has restarted or moved, or the "
-            + "caller has taken no key for four minutes. Begin the scan again. If it need not show one point in "
+            $"Region {RegionNumber.Of(region)} no longer has the snapshot: a replica has restarted or moved, the "
+            + $"region has had more than {RangeViews.SnapshotsMax} open snapshots, or the caller has taken no key for "
+            + "four minutes. Begin the scan again. If it need not show one point in "
             + "time, use ReadConsistency.PageByPage, or --page-by-page in the CLI.");
     }
 

@@ -20,8 +20,10 @@ internal sealed class RangeViews(RegionKeys keys, IRegionStorage storage)
     /// <summary>How many ranges a get of single keys freezes at most.</summary>
     public const int RangesOfGetMax = 16;
 
-    // Snapshots are counted, so that a get displaces no more of them than a scan does.
-    private const int SnapshotsMax = 1024, ViewsMax = RangesOfGetMax * SnapshotsMax;
+    /// <summary>How many snapshots a region keeps. A get displaces no more of them than a scan does.</summary>
+    public const int SnapshotsMax = 1024;
+
+    private const int ViewsMax = RangesOfGetMax * SnapshotsMax;
 
     // In the order of their renewals.
     private readonly List<Frozen> _views = [];
