@@ -186,6 +186,8 @@ public sealed class HelpTests
     [InlineData("Required argument 'DIR' missing", "inspect", "log")]
     [InlineData("sampan: there is no directory /nowhere.", "recover", "/nowhere", "--give-up-others")]
     [InlineData("sampan: DIR is empty", "recover", "")]
+    [InlineData("sampan: --survivor is '/none', but there is no such file.", "recover", "/x", "--survivor", "/none")]
+    [InlineData("sampan: --describe takes no other option.", "recover", "/nowhere", "--describe", "--give-up-others")]
     [InlineData("sampan: KEY is empty", "kv", "put", "", "value")]
     [InlineData("sampan: --group is 'x'; it must be the ID of a group, or", "recover", "/nowhere", "--group", "x")]
     [InlineData("Required argument 'DIR' missing", "recover")]

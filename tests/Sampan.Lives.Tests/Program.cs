@@ -13,6 +13,7 @@ internal static class Program
     public static Action<World> ScenarioOf(string kind) => kind switch
     {
         "members" => Lifetime.Run,
+        "survivors" => LostMajority.Run,
         "ledger" => Ledger.Run,
         "outbox" => Members.Outbox.Run,
         "handlers" => Handlers.Shop.Run,

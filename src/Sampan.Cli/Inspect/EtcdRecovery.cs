@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Security.Cryptography;
 using Sampan.Etcd.Machine.Backup;
 using Sampan.Io;
+using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Server;
 
@@ -10,8 +11,8 @@ namespace Sampan.Cli.Inspect;
 /// <summary>The part of <c>sampan recover</c> for etcd's group. It saves the history before it compacts it.</summary>
 internal sealed class EtcdRecovery(IFileSystem files, TimeProvider time, string dataPath)
 {
-    /// <summary>The ID of the member that is recovered. Set before <see cref="Rewrite"/>.</summary>
-    public ulong Member { get; set; }
+    /// <summary>The members that stay. Set before <see cref="Rewrite"/>.</summary>
+    public StoreId[] Members { get; set; } = [];
 
     /// <summary>The file with the former state; null if the state was not changed.</summary>
     public string? SavedPath { get; private set; }
@@ -39,7 +40,7 @@ internal sealed class EtcdRecovery(IFileSystem files, TimeProvider time, string 
             throw new FileSystemException(FileFailure.NoSpace, failure.Operation, SavedPath, advice);
         }
 
-        MemberRestore.ForgetMembers(files, dataPath, Member);
+        MemberRestore.ForgetMembers(files, dataPath, [.. Members.Select(member => member.Value)]);
         return MemberRestore.Recover(state, time.GetUtcNow());
     }
 

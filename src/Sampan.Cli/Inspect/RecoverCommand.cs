@@ -3,23 +3,54 @@ using Sampan.Cli.Commands;
 using Sampan.Cli.Output;
 using Sampan.Composition;
 using Sampan.Etcd.Machine;
+using Sampan.Members;
 using Sampan.Model;
 using Sampan.Placement;
 using Sampan.Queue.Hosting;
 using Sampan.Regions.Recovery;
+using Sampan.Server.Members;
 using Sampan.Storage.Recovery;
 using Spectre.Console;
 
 namespace Sampan.Cli.Inspect;
 
 /// <summary>
-/// <c>sampan recover</c>: removes the other members from a stopped store's groups after the majority was lost, so that
-/// the store can continue alone.
+/// <c>sampan recover</c>: removes the lost members from a stopped store's groups after the majority was lost, so that
+/// the store can continue alone, or with the other survivors.
 /// </summary>
 internal static class RecoverCommand
 {
     private const string Confirmation = "--give-up-others";
     private const string DiscardQueue = "--discard-queue";
+    private const string Describe = "--describe";
+
+    private const string Explanation = $"""
+        Makes the stopped members that still have their data the only members of their
+        cluster. Each group continues from its newest replica on any of these survivors.
+        Acknowledged writes that only other members have are lost. Afterward, the
+        survivors reject the other members, even if their data directories are empty.
+        Revisions and fencing tokens continue at the current time, the setting
+        kafka-skip-offsets decides the offsets, and open sagas wait for an operator. A
+        single survivor can be a learner at a second site. If clients write across
+        regions, its keys then return to its recovery point, at which these are whole.
+
+        Without {Confirmation}, the command only shows what it would do. Before you add
+        that flag:
+          1. Make sure that no member is running, and that no lost member will be started
+             again with its old data.
+          2. Copy each DIR to a safe place. Only these copies can undo the recovery.
+          3. If several members are left, run the command with {Describe} on each, and copy
+             the files to all of them. Then run it on each, with {SurvivorFiles.Name} for each file.
+
+        Run the command as the user that runs the member. The exit code is 1 if the
+        recovery was refused, in which case nothing was changed, or if the disk failed,
+        in which case you can run the same command again.
+
+        Examples:
+          sampan recover /var/lib/sampan {Confirmation}
+          sampan recover /var/lib/sampan {Describe} > a.txt
+          sampan recover /var/lib/sampan --survivor a.txt --survivor b.txt {Confirmation}
+        """;
 
     /// <summary>Creates the command.</summary>
     public static Command Create()
@@ -39,79 +70,88 @@ internal static class RecoverCommand
         {
             Description = "If the catalog of the queue is damaged, gives up all topics, messages and consumer groups.",
         };
-        var command = new ExplainedCommand(
-            "recover",
-            "Recovers a cluster from one member after the majority is lost.",
-            $"""
-            Turns a stopped member into the only member of its cluster. The member keeps all
-            its data. Acknowledged writes that only other members have are lost. Afterward,
-            the member rejects the other members, even if their data directories are empty.
-            Revisions and fencing tokens continue at the current time, the setting
-            kafka-skip-offsets decides the offsets, and open sagas wait for an operator. The
-            member can be a learner at a second site. If clients write across regions, its
-            keys then return to its recovery point, at which all these writes are whole.
-
-            Without {Confirmation}, the command only shows what it would do. Before you add
-            that flag:
-              1. Make sure that no other member is running, and that none will be started
-                 again with its old data.
-              2. If several members are left, run the command without the flag on each.
-                 Recover the member whose last entry has the highest term; among equal
-                 terms, choose the highest index. That member has every acknowledged write
-                 that the others have in this group. In the key-value store, another member
-                 can be ahead in some regions, or hold other regions. Those writes are lost.
-              3. Copy DIR to a safe place. Only that copy can undo the recovery.
-
-            Run the command as the user that runs the member. The exit code is 1 if the
-            recovery was refused, in which case nothing was changed, or if the disk failed,
-            in which case you can run the same command again.
-
-            Examples:
-              sampan recover /var/lib/sampan
-              sampan recover /var/lib/sampan {Confirmation}
-            """)
+        var describes = new Option<bool>(Describe)
         {
-            path, groups, isConfirmed, discardsQueue,
+            Description = "Prints the description of this member that the other survivors need.",
         };
-        command.SetAction((parsed, _) => RunAsync(
-            new StoreEnvironment(),
-            parsed.GetValue(path) ?? string.Empty,
-            parsed.GetValue(groups) ?? [],
-            parsed.GetValue(isConfirmed),
-            parsed.GetValue(discardsQueue),
-            parsed.InvocationConfiguration));
+        var survivors = new Option<Survivor[]>(SurvivorFiles.Name)
+        {
+            Description = "The description of a survivor. Repeat it for each one, including this member.",
+            HelpName = "file",
+            CustomParser = SurvivorFiles.Parse,
+        };
+        var command = new ExplainedCommand("recover", "Recovers a cluster after the majority is lost.", Explanation)
+        {
+            path, describes, survivors, groups, isConfirmed, discardsQueue,
+        };
+        command.SetAction((parsed, _) =>
+        {
+            var request = new RecoveryRequest(parsed.GetValue(path) ?? string.Empty)
+            {
+                Survivors = parsed.GetValue(survivors) ?? [],
+                Groups = parsed.GetValue(groups) ?? [],
+                IsConfirmed = parsed.GetValue(isConfirmed),
+                DiscardsQueue = parsed.GetValue(discardsQueue),
+            };
+            return parsed.GetValue(describes)
+                ? DescribeAsync(new StoreEnvironment(), request, parsed.InvocationConfiguration)
+                : RunAsync(new StoreEnvironment(), request, parsed.InvocationConfiguration);
+        });
         return command;
     }
 
-    /// <summary>Runs the command, and returns its exit code.</summary>
-    public static async Task<int> RunAsync(
-        StoreEnvironment machine,
-        string path,
-        ulong[] groups,
-        bool isConfirmed,
-        bool discardsQueue,
-        InvocationConfiguration console)
+    /// <summary>Prints the description of a survivor, and returns the exit code.</summary>
+    public static async Task<int> DescribeAsync(
+        StoreEnvironment machine, RecoveryRequest request, InvocationConfiguration console)
     {
+        if (request is not { Survivors: [], Groups: [], IsConfirmed: false, DiscardsQueue: false })
+        {
+            return await Running.FailAsync(console, $"{Describe} takes no other option.");
+        }
+
+        var etcd = new EtcdRecovery(machine.Files, machine.Time, request.Path);
+        var failure = DirectoryFailures.Of(request.Path, () => console.Output.WriteLine(
+            SurvivorText.Encode(Recovery(machine, request, etcd, null, discardsQueue: false).Describe())));
+        return failure is null ? 0 : await Running.FailAsync(console, failure);
+    }
+
+    /// <summary>Shows or runs the recovery, and returns the exit code.</summary>
+    public static async Task<int> RunAsync(
+        StoreEnvironment machine, RecoveryRequest request, InvocationConfiguration console)
+    {
+        if (request is { Survivors: not [] } and not { Groups: [], DiscardsQueue: false })
+        {
+            return await Running.FailAsync(
+                console, $"{SurvivorFiles.Name} recovers all groups, so it excludes --group and {DiscardQueue}.");
+        }
+
+        var (path, isConfirmed) = (request.Path, request.IsConfirmed);
         RecoveryPlan? plan = null;
         var etcd = new EtcdRecovery(machine.Files, machine.Time, path);
         var output = Printing.Console(console.Output);
         var failure = DirectoryFailures.Of(path, () =>
         {
             // A region that cannot continue here is left out. The server then copies what its replica has.
-            var wanted = groups.Length > 0 ? groups.Select(group => new GroupId(group)).ToHashSet() : null;
-            var all = Recovery(machine, path, etcd, null, discardsQueue: false).Look().Groups;
+            var wanted = request.Groups is [] ? null : request.Groups.Select(id => new GroupId(id)).ToHashSet();
+            var all = Recovery(machine, request, etcd, null, discardsQueue: false).Look().Groups;
             wanted ??= all.Any(IsLeftOut)
                 ? all.Where(group => !IsLeftOut(group)).Select(group => group.Found.Group).ToHashSet()
                 : null;
-            var discards = discardsQueue && LacksCatalog(all) && wanted?.Contains(CatalogAccess.Id) != false;
-            var recovery = Recovery(machine, path, etcd, wanted, discards);
+            var discards = request.DiscardsQueue && LacksCatalog(all) && wanted?.Contains(CatalogAccess.Id) != false;
+            var recovery = Recovery(machine, request, etcd, wanted, discards);
             var planned = recovery.Look();
-            etcd.Member = planned.Identity.Store.Value;
+            etcd.Members = [planned.Identity.Store, .. planned.Survivors];
             RecoveryView.Show(planned, isConfirmed, output);
             RecoveryView.ShowPoint(planned, PointFile.Read(machine.Files, path)?.Time, machine.Time, output);
             if (DescribeDamage(all, discards) is { } damage)
             {
                 output.WriteLine(damage);
+            }
+
+            if (isConfirmed && planned is { IsNeeded: true, Survivors.Count: > 1 })
+            {
+                // This survivor may have been started too early, and have met one that was already recovered.
+                Exclusion.Delete(machine.Files, path);
             }
 
             plan = isConfirmed ? recovery.Run() : planned;
@@ -165,12 +205,27 @@ internal static class RecoverCommand
     private static bool IsOfApplication(GroupId group) =>
         group.CompareTo(RegionNumber.Placement) < 0 && group != CatalogAccess.Id;
 
+    // In an embedded store, the ID of etcd's group belongs to the application.
+    private static SurvivorGroups SurvivorsOf(StoreEnvironment machine, RecoveryRequest request)
+    {
+        var isServer = machine.Files.FileExists(KnownMembers.PathIn(request.Path));
+        return new SurvivorGroups(
+            request.Survivors,
+            IsOnAll: group => group == RegionNumber.Placement || (isServer && group == EtcdGroup.Id),
+            IsRescued: group => RegionNumber.Of(group) > 0);
+    }
+
     // Regions have their state in RocksDB or in files of their own, not in snapshots.
     private static MajorityRecovery Recovery(
-        StoreEnvironment machine, string path, EtcdRecovery etcd, IReadOnlySet<GroupId>? groups, bool discardsQueue) =>
-        new(machine.Files, path)
+        StoreEnvironment machine,
+        RecoveryRequest request,
+        EtcdRecovery etcd,
+        IReadOnlySet<GroupId>? groups,
+        bool discardsQueue) =>
+        new(machine.Files, request.Path)
         {
             Groups = groups,
+            Survivors = request.Survivors is [] ? null : SurvivorsOf(machine, request),
             AppliedIndex = group => RegionNumber.Of(group) > 0 ? ulong.MaxValue : 0,
             TermTimeTicks = group => IsOfApplication(group) ? machine.Time.GetUtcNow().UtcTicks : null,
             Rewrite = group => group == EtcdGroup.Id ? etcd.Rewrite : null,

@@ -21,20 +21,22 @@ internal static class RecoveryView
         ShowGroups(plan, console);
         if (plan.Refusals.Count > 0)
         {
-            console.WriteLine($"Nothing was changed: {store} cannot continue alone.");
+            console.WriteLine($"Nothing was changed: {store} cannot be recovered.");
             return;
         }
 
         if (!plan.IsNeeded)
         {
+            var company = IsShared(plan) ? "with these survivors" : "alone";
             console.WriteLine(
-                $"Nothing was changed: {store} already continues alone, with recovery generation {plan.Generation}.");
+                $"Nothing was changed: {store} already continues {company}, with recovery generation "
+                + $"{plan.Generation}.");
             return;
         }
 
         console.WriteLine(
-            $"It {(isConfirmed ? "will" : "would")} make {store} the only member of these groups, with recovery "
-            + $"generation {plan.Generation}.");
+            $"It {(isConfirmed ? "will" : "would")} make {NameStores(plan)} the only {Noun(plan)} of these groups, "
+            + $"with recovery generation {plan.Generation}.");
         ShowLoss(plan, console);
     }
 
@@ -43,7 +45,7 @@ internal static class RecoveryView
     {
         var regions = plan.Groups.Select(group => RegionNumber.Of(group.Found.Group))
             .Count(region => region > 0 && !RegionNumber.IsQueue(region));
-        if (plan.IsNeeded && point is { } known)
+        if (plan.IsNeeded && !IsShared(plan) && point is { } known)
         {
             var age = Number((ulong)Math.Max(0, (time.GetUtcNow() - known).TotalSeconds));
             console.WriteLine(
@@ -51,6 +53,12 @@ internal static class RecoveryView
                 + $"{Printing.Time(known.UtcTicks)}, {age} s ago, or from a later one in its log. All writes up to "
                 + "the point are whole, and later ones are discarded. After the start, `sampan region history` names "
                 + "the point.");
+        }
+        else if (plan.IsNeeded && IsShared(plan) && regions > 0)
+        {
+            console.WriteLine(
+                "Warning: regions can be at different points in time, and several survivors use no recovery point. If "
+                + "clients write across regions, some writes can be incomplete, and totals can be wrong.");
         }
         else if (plan.IsNeeded && regions > 1)
         {
@@ -66,6 +74,16 @@ internal static class RecoveryView
         if (savedPath is not null)
         {
             console.WriteLine($"The history of the etcd keys was moved to the snapshot {savedPath}.");
+        }
+
+        if (IsShared(plan))
+        {
+            console.WriteLine(
+                $"Done: member {plan.Identity.Store} is recovered, with recovery generation {plan.Generation}.");
+            console.WriteLine(
+                "Run the command with the same descriptions on each other survivor, and then start all of them with "
+                + "their previous settings. Do not start the lost members on their old data directories.");
+            return;
         }
 
         console.WriteLine(
@@ -94,7 +112,7 @@ internal static class RecoveryView
                 $"term {Number(group.Last.Term)}, index {Number(group.Last.Index)}",
                 Printing.Time(group.Found.TimeTicks),
                 Number(group.UncommittedEntries),
-                TextOf(group.Outcome));
+                IsShared(plan) ? SharedTextOf(group) : TextOf(group.Outcome));
         }
 
         if (plan.Groups.Count > 0)
@@ -105,23 +123,24 @@ internal static class RecoveryView
 
     private static void ShowLoss(RecoveryPlan plan, IAnsiConsole console)
     {
-        console.WriteLine(
-            "Kept: all entries of these groups on this member, even if they may not be committed.");
+        console.WriteLine("Kept: all entries of the newest replica of each group, even if they may not be committed.");
         console.WriteLine(
             "Lost: acknowledged writes that only other members have. This member cannot know how many.");
-        ShowLearners(plan, console);
+        if (!IsShared(plan))
+        {
+            console.WriteLine($"If another member still has its data, include it with {SurvivorFiles.Name}.");
+            ShowLearners(plan, console);
+        }
+
         if (plan.Groups.Any(group => group.Found.Group == RegionNumber.Placement))
         {
             console.WriteLine(
-                "If a region has no replica on this member, its keys are lost. After the start, `sampan region "
-                + "history` names them.");
+                "If no survivor has a replica of a region, the key-value store and the queue stay unavailable until "
+                + "`sampan region rescue` gives up its data. After the start, `sampan region list` names that data.");
         }
 
         if (plan.Groups.Any(group => group.Found.Group == CatalogAccess.Id))
         {
-            console.WriteLine(
-                "If a queue region has no replica on this member, its messages are lost. After the start, the alarm "
-                + "cluster.loss names their partitions.");
             console.WriteLine(KafkaSettings.SkipAdvice);
         }
 
@@ -167,6 +186,22 @@ internal static class RecoveryView
         RecoveryOutcome.Refused => "refused, see below",
         _ => $"{outcome}",
     };
+
+    private static string SharedTextOf(RecoveryOfGroup group) => group.Outcome switch
+    {
+        RecoveryOutcome.Recovered => "the source",
+        RecoveryOutcome.Follows => $"a copy of {group.Succession?.Source.Self.Store}",
+        RecoveryOutcome.Deleted => $"deleted; {group.Succession?.Source.Self.Store} continues",
+        RecoveryOutcome.Done => "done already",
+        _ => TextOf(group.Outcome),
+    };
+
+    private static bool IsShared(RecoveryPlan plan) => plan.Survivors.Count > 1;
+
+    private static string Noun(RecoveryPlan plan) => IsShared(plan) ? "members" : "member";
+
+    private static string NameStores(RecoveryPlan plan) =>
+        IsShared(plan) ? string.Join(", ", plan.Survivors) : $"member {plan.Identity.Store}";
 
     private static string Number(ulong number) => number.ToString(CultureInfo.InvariantCulture);
 }

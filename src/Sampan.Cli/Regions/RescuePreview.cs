@@ -1,6 +1,8 @@
 using Sampan.Cli.Output;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Placement;
+using Sampan.Placement.Queries;
+using Sampan.Placement.Schedulers;
 using Sampan.Placement.State;
 using Sampan.Server.Options;
 
@@ -13,10 +15,23 @@ internal static class RescuePreview
     public static async Task<string[]> ReadAsync(
         SampanClient client, PlacementAccess placement, CancellationToken cancellation)
     {
-        var members = placement.Members.Select(member => member.Report.Store).ToHashSet();
+        // No region answers while a recovery waits, and its warning names exactly what is missing.
+        var warnings = await placement.ReadAsync(new ListWarnings(), cancellation);
+        if (Array.Find(warnings, PlacementWarnings.IsOfRecovery) is { } waiting)
+        {
+            return [$"Warning: {waiting}."];
+        }
+
+        var members = ListMembers(placement);
         var regions = placement.Regions.Select(region => region.Report).OfType<ReportedRegion>()
             .Where(region => region.HasContents).ToArray();
-        var lines = await Task.WhenAll(regions.Select(DescribeAsync));
+        var answers = await Task.WhenAll(regions.Select(
+            async region => HasMajority(region, members) && await AnswersAsync(client, region, cancellation)));
+
+        // The placement group learns of a removal a moment later, while the questions above wait.
+        await placement.ReadAsync(cancellation);
+        members = ListMembers(placement);
+        var lines = regions.Select((region, i) => answers[i] ? null : Describe(region)).ToArray();
         string[] totals = regions.Where((region, i) => lines[i] is not null && !region.IsQueue).Any()
             && regions.Count(region => !region.IsQueue) > 1
                 ? ["If clients write across regions, some writes can be incomplete afterward, and totals can be wrong."]
@@ -26,7 +41,7 @@ internal static class RescuePreview
             : [];
         return [.. lines.OfType<string>(), .. totals, .. offsets];
 
-        async Task<string?> DescribeAsync(ReportedRegion region)
+        string Describe(ReportedRegion region)
         {
             var name = $"Region {RegionNumber.NameOf(region.Region)}";
             var contents = region.IsQueue ? "messages" : $"keys {region.Keys}";
@@ -37,19 +52,23 @@ internal static class RescuePreview
                 return $"{name} has no replica left. A rescue loses {all}.";
             }
 
-            if (2 * region.Voters.Count(members.Contains) <= region.Voters.Length)
+            if (!HasMajority(region, members))
             {
                 return $"{name} has replicas only on {placement.NamesOf(left)}. A rescue loses the writes that have "
                     + $"not arrived there, or {all} if no replica is usable.";
             }
 
-            // The placement group learns of a removal a moment later. A queue region is also lost if its voters are
-            // members, but have no checkpoint.
-            return !await AnswersAsync(client, region, cancellation)
-                ? $"{name} does not answer. If no replica is usable, a rescue loses {all}."
-                : null;
+            // A queue region is also lost if its voters are members, but have no checkpoint.
+            return $"{name} does not answer. If no replica is usable, a rescue loses {all}. Its replicas are on "
+                + $"{placement.NamesOf(left)}.";
         }
     }
+
+    private static HashSet<ulong> ListMembers(PlacementAccess placement) =>
+        [.. placement.Members.Select(member => member.Report.Store)];
+
+    private static bool HasMajority(ReportedRegion region, HashSet<ulong> members) =>
+        2 * region.Voters.Count(members.Contains) > region.Voters.Length;
 
     private static async Task<bool> AnswersAsync(
         SampanClient client, ReportedRegion region, CancellationToken cancellation)

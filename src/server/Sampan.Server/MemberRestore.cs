@@ -75,8 +75,8 @@ internal sealed class MemberRestore
     public IReadOnlyList<string> Notes { get; private set; } = [];
 
     /// <summary>Lets a recovered member start with any name and address, because it has no peers anymore.</summary>
-    public static void ForgetMembers(IFileSystem files, string dataPath, ulong member) => KnownMembers.MaybeWrite(
-        files, dataPath, Array.FindAll(KnownMembers.Read(files, dataPath), one => one.Id == member));
+    public static void ForgetMembers(IFileSystem files, string dataPath, ulong[] kept) => KnownMembers.MaybeWrite(
+        files, dataPath, Array.FindAll(KnownMembers.Read(files, dataPath), one => kept.Contains(one.Id)));
 
     /// <summary>Returns etcd's state after a recovery, with a raised revision and paused sagas.</summary>
     public static ISnapshotWriter Recover(RestoredState state, DateTimeOffset now)

@@ -103,6 +103,18 @@ public sealed class CreationTests(Simulator simulator)
     });
 
     [Fact]
+    public Task Two_survivors_of_five_stores_continue_together() => simulator.RunAsync(world =>
+    {
+        var cluster = Application.In(world);
+        var admin = new Operator(world, cluster);
+        admin.Found(members: 5);
+
+        admin.RecoverTogether([cluster.Members[1], cluster.Members[3]]);
+
+        cluster.AssertLikeNew();
+    });
+
+    [Fact]
     public Task A_recovered_cluster_creates_new_groups_but_no_old_one() => simulator.RunAsync(world =>
     {
         var cluster = Application.In(world);

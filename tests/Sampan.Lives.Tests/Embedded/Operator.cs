@@ -101,6 +101,25 @@ internal sealed class Operator(World world, Application application)
         application.Start(survivor);
     }
 
+    /// <summary>Loses all stores except these, and recovers them together.</summary>
+    public void RecoverTogether(Instance[] survivors)
+    {
+        LoseAll();
+        Members.Except(survivors).ToList().ForEach(application.Remove);
+        var all = Array.ConvertAll(survivors, survivor =>
+            survivor.Computer.Run(machine => new MajorityRecovery(machine.Files, Application.DataPath).Describe()));
+        foreach (var survivor in survivors)
+        {
+            Assert.True(survivor.Computer.Run(machine => new MajorityRecovery(machine.Files, Application.DataPath)
+            {
+                Survivors = new SurvivorGroups(all, IsOnAll: _ => false, IsRescued: _ => false),
+                TermTimeTicks = _ => machine.Time.GetUtcNow().UtcTicks,
+            }.Run()).IsNeeded);
+        }
+
+        StartAll();
+    }
+
     private static bool Votes(Instance instance, Configuration members) => members.Members.ToArray().Any(member =>
         member.Incarnation == instance.Running?.Host.Store.Identity.Incarnation && members.IsVoter(member.Replica));
 

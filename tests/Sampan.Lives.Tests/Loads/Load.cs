@@ -37,7 +37,14 @@ internal abstract class Load
     }
 
     /// <summary>The present records are about to reach all replicas, or a backup.</summary>
-    public void MarkSafe() => _safe = [.. _acknowledged.Keys];
+    public void MarkSafe() => PrepareMark()();
+
+    /// <summary>Returns an action that marks the present records as safe.</summary>
+    public Action PrepareMark()
+    {
+        int[] present = [.. _acknowledged.Keys];
+        return () => _safe = present;
+    }
 
     /// <summary>Accepts the loss of the records after <see cref="MarkSafe"/>, or of all.</summary>
     public void Forget(bool all)

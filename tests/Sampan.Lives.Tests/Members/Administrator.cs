@@ -1,16 +1,19 @@
 using System.CommandLine;
 using Sampan.Cli.Inspect;
+using Sampan.Composition;
 using Sampan.Io;
 using Sampan.Lives.Tests.Machines;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Placement;
 using Sampan.Placement.Commands;
 using Sampan.Placement.Queries;
+using Sampan.Placement.Schedulers;
 using Sampan.Placement.State;
 using Sampan.Protocol.Etcd;
 using Sampan.Server;
 using Sampan.Server.Endpoints;
 using Sampan.Server.Options;
+using Sampan.Storage.Recovery;
 
 namespace Sampan.Lives.Tests.Members;
 
@@ -152,27 +155,58 @@ internal sealed class Administrator(World world)
     {
         var begun = world.Now;
         var output = BeginRecovery(survivor);
-        Cluster.Do("read after a recovery", async member => await member.Keys.GetAsync("any"));
-        AcceptLosses(begun);
+        CompleteRecovery(begun);
         return output;
     }
 
     /// <summary>Runs <c>sampan recover</c>, and returns its output. The clients then know only this member.</summary>
     public string BeginRecovery(Node survivor)
     {
-        world.Note($"  recover {survivor.Name}");
-        survivor.Kill();
-        Members.Clear();
-        Members.Add(survivor);
-        Cluster.Loads.ForEach(load => load.Forget(all: false));
-        using var output = new StringWriter();
-        var console = new InvocationConfiguration { Output = output, Error = output };
-        var code = survivor.Computer.Run(machine => RecoverCommand
-            .RunAsync(machine, Node.DataPath, [], isConfirmed: true, discardsQueue: false, console)
-            .GetAwaiter().GetResult());
+        KeepOnly([survivor]);
+        var (code, output) = RunRecover(survivor, []);
         Assert.True(code == 0, $"The recovery has failed: {output}");
         survivor.Start();
-        return output.ToString();
+        return output;
+    }
+
+    /// <summary>Stops the survivors of a disaster. The clients then know only them.</summary>
+    public void KeepOnly(Node[] survivors)
+    {
+        Array.ForEach(survivors, survivor => survivor.Kill());
+        Members.Clear();
+        Members.AddRange(survivors);
+        Cluster.Loads.ForEach(load => load.Forget(all: false));
+    }
+
+    /// <summary>Runs <c>sampan recover --describe</c> on stopped members.</summary>
+    public static Survivor[] Describe(params Node[] survivors) => Array.ConvertAll(survivors, survivor =>
+    {
+        var (_, output) = RunCommand(
+            survivor, (machine, console) => RecoverCommand.DescribeAsync(machine, new(Node.DataPath), console));
+        return SurvivorText.TryDecode(output) ?? throw new InvalidOperationException(output);
+    });
+
+    /// <summary>Runs <c>sampan recover --give-up-others</c> on a stopped member.</summary>
+    public (int Code, string Output) RunRecover(Node survivor, Survivor[] all)
+    {
+        world.Note($"  recover {survivor.Name}");
+        var request = new RecoveryRequest(Node.DataPath) { Survivors = all, IsConfirmed = true };
+        return RunCommand(survivor, (machine, console) => RecoverCommand.RunAsync(machine, request, console));
+    }
+
+    /// <summary>Waits until keys are served, and gives up missing data if asked to. Returns the losses.</summary>
+    public List<DataLoss> CompleteRecovery(DateTimeOffset begun)
+    {
+        Cluster.Do("read after a recovery", async member =>
+        {
+            if (Array.Exists(member.Core.Regions.Replicas.State.Warnings, PlacementWarnings.IsOfRecovery))
+            {
+                await DecideAsync(member, new BeginRescue("the warning advised it"));
+            }
+
+            await member.Keys.GetAsync("any");
+        });
+        return AcceptLosses(begun);
     }
 
     public byte[] Save(bool hasMessages = true)
@@ -215,15 +249,26 @@ internal sealed class Administrator(World world)
         });
     }
 
-    // Old records may be missing, and the total may be wrong, only if `sampan region history` says so.
-    private void AcceptLosses(DateTimeOffset begun) => Cluster.Do("read the history", async member =>
+    private static (int Code, string Output) RunCommand(
+        Node stopped, Func<StoreEnvironment, InvocationConfiguration, Task<int>> command)
     {
-        var history = await ReadHistoryAsync(member);
+        using var output = new StringWriter();
+        var console = new InvocationConfiguration { Output = output, Error = output };
+        var code = stopped.Computer.Run(machine => command(machine, console).GetAwaiter().GetResult());
+        return (code, output.ToString());
+    }
+
+    // Old records may be missing, and the total may be wrong, only if `sampan region history` says so.
+    private List<DataLoss> AcceptLosses(DateTimeOffset begun)
+    {
+        Decision[] history = [];
+        Cluster.Do("read the history", async member => history = await ReadHistoryAsync(member));
         var losses = history.Where(one => one.Time >= begun).Select(DataLoss.Of).OfType<DataLoss>().ToList();
         Cluster.Transfers.Total = losses.Exists(loss => loss.Partitions is null) ? null : Cluster.Transfers.Total;
         Cluster.Transfers.Forget(all: losses.Contains(DataLoss.Keys));
         Cluster.Messages.Forget(all: losses.Exists(loss => loss.Partitions is not null));
-    });
+        return losses;
+    }
 
     // Any member can crash during a change. It is restarted at once.
     private void Change(string goal, Func<IList<Member>, bool> isDone, Func<Clients, Task> change)

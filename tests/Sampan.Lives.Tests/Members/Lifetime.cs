@@ -211,11 +211,12 @@ internal sealed class Lifetime(World world, Administrator admin)
             mistakes.RewriteSettings, impostors.StartClone, impostors.StartEmptyFirst,
             mistakes.StartFencedSite, mistakes.StartWiped,
         ];
+        var majority = Enumerable.Repeat<Action>(new LostMajority(world, admin).LoseMajority, 9);
         return Members.Count switch
         {
             < 3 => [.. always, .. Enumerable.Repeat<Action>(Grow, 15)],
             < 5 => [.. ofThree, sites.SwitchSites, .. Enumerable.Repeat<Action>(Grow, 5)],
-            _ => [.. ofThree, Shrink, .. Enumerable.Repeat<Action>(Rescue, 9)],
+            _ => [.. ofThree, Shrink, .. Enumerable.Repeat<Action>(Rescue, 9), .. majority],
         };
     }
 

@@ -78,7 +78,7 @@ public sealed class QueuePlacementTests
 
         Assert.Equal("1", (await cluster.Store(1).KeyValues().GetAsync("a"))?.Value.ToString());
         Assert.Equal(
-            "continue it on 3 alone, with a gap in its offsets",
+            "continue it on 3 alone",
             await placement.ReadAsync(state => state.Decisions.Single(
                 one => one.Region == _first && one.Text.StartsWith("continue", StringComparison.Ordinal)).Text));
     }

@@ -237,6 +237,9 @@ internal sealed class StoreHost : IDisposable
         .Select(range => new GroupId(range.First))
         .Where(group => ReplicaOf(group) is null);
 
+    /// <summary>The recovery generation of this store; 0 before it is open.</summary>
+    public ulong RecoveryGeneration => IsOpen ? Store.RecoveryGeneration : 0;
+
     /// <summary>The first configuration of a group whose voters are on these stores.</summary>
     public static Configuration VotersOn(IEnumerable<ulong> stores, ulong recoveryGeneration = 0)
     {

@@ -88,6 +88,12 @@ internal enum Question : byte
     /// <summary>The receiver moves one of its groups off a store. It answers as for a readmission.</summary>
     Move = 47,
 
+    /// <summary>The receiver lists the regions of which it has a replica.</summary>
+    Regions = 48,
+
+    /// <summary>The receiver tells which replicas of a removed store a rescue has given up.</summary>
+    GivenUp = 49,
+
     /// <summary>The receiver sends its metrics, health or problems, for the console of the sender.</summary>
     Page = 50,
 }

@@ -9,7 +9,9 @@ namespace Sampan.Members;
 /// </summary>
 internal sealed class Exclusion(LocalStore host, HostOptions options, IFileSystem files)
 {
-    private readonly string _path = Path.Combine(options.DataPath, "excluded");
+    private const string FileName = "excluded";
+
+    private readonly string _path = Path.Combine(options.DataPath, FileName);
 
     // Guards the creation of the file.
     private readonly Lock _gate = new();
@@ -21,7 +23,15 @@ internal sealed class Exclusion(LocalStore host, HostOptions options, IFileSyste
     public string? Refusal => !files.FileExists(_path) ? null
         : "This store is excluded from its cluster, after `sampan recover` on another store, after the loss of its "
             + "disk, or as a copy. If that cluster runs, move the data directory away, and add the store again. If you "
-            + $"have stopped that cluster for good, delete the file {_path} to start this store.";
+            + $"have stopped that cluster for good, delete the file {_path} to start this store. If the recovery has "
+            + "named this store as a survivor, keep the directory, and run the same command here.";
+
+    /// <summary>Lets a stopped store start again, after a recovery has included it.</summary>
+    public static void Delete(IFileSystem files, string dataPath)
+    {
+        files.DeleteFile(Path.Combine(dataPath, FileName));
+        files.SyncDirectory(dataPath);
+    }
 
     /// <summary>Writes the file if the store has learned of its exclusion. Returns whether it is written.</summary>
     public async Task<bool> MaybeRecordAsync()

@@ -8,11 +8,11 @@ using Sampan.Storage.Snapshots;
 namespace Sampan.Storage.Recovery;
 
 /// <summary>
-/// Recovers a stopped store whose groups lost their majority, so that it can continue alone
-/// (docs/internals/identity.md). Only for operators who know that the other stores never return.
+/// Recovers a stopped store whose groups lost their majority, so that it can continue alone or with other survivors
+/// (docs/internals/recovery.md). Only for operators who know that the other stores never return.
 /// </summary>
 /// <remarks>
-/// Both methods throw <see cref="StoreRefusedException"/> if the directory belongs to no store or to a running one, or
+/// The methods throw <see cref="StoreRefusedException"/> if the directory belongs to no store or to a running one, or
 /// if its identity is not valid, <see cref="StorageDamagedException"/> for a log that a start would refuse, and
 /// <see cref="FileSystemException"/> if the disk fails. One caller at a time.
 /// </remarks>
@@ -52,8 +52,17 @@ internal sealed class MajorityRecovery
     /// <summary>Returns the new state of a group whose stored state is discarded, otherwise null.</summary>
     public Func<GroupId, Func<ISnapshotWriter>?> Replace { get; init; } = _ => null;
 
+    /// <summary>The stores that continue together, with all their groups; null if this store is alone.</summary>
+    public SurvivorGroups? Survivors { get; init; }
+
     /// <summary>Returns the plan of the recovery, without changing anything.</summary>
-    public RecoveryPlan Look()
+    public RecoveryPlan Look() => Read(PlanOf);
+
+    /// <summary>Describes this store for the other survivors, without changing anything.</summary>
+    public Survivor Describe() =>
+        Read((directory, groups, records) => PlannerOf(directory, groups).Describe(groups, records));
+
+    private T Read<T>(Func<StoreDirectory, IReadOnlyList<RecoveredGroup>, IReadOnlyList<StoreRecord>, T> read)
     {
         using var directory = StoreDirectory.OpenForReading(_files, _path);
         if (!directory.IsComplete)
@@ -67,7 +76,7 @@ internal sealed class MajorityRecovery
         {
             MustExist = true,
         }.Open();
-        return PlanOf(directory, log.Groups, log.Records);
+        return read(directory, log.Groups, log.Records);
     }
 
     /// <summary>
@@ -111,12 +120,19 @@ internal sealed class MajorityRecovery
     private RecoveryPlan PlanOf(
         StoreDirectory directory, IReadOnlyList<RecoveredGroup> groups, IReadOnlyList<StoreRecord> records)
     {
+        var planner = PlannerOf(directory, groups);
+        var alone = planner.Make(groups, records);
+        return Survivors is null
+            ? alone
+            : new SurvivorPlanner(Survivors, planner.Describe(groups, records)).Make(alone.Groups, records);
+    }
+
+    private RecoveryPlanner PlannerOf(StoreDirectory directory, IReadOnlyList<RecoveredGroup> groups)
+    {
         var isSnapshotWanted = groups.Any(group => group.Base.Index > 0);
         var snapshots = isSnapshotWanted ? new SnapshotInspector(_files, directory.SnapshotPath).ReadAll() : [];
-        return RecoveryPlan.Make(
+        return new RecoveryPlanner(
             directory.Identity,
-            groups,
-            records,
             group => group.Base.Index <= AppliedIndex(group.Group) || HasUsable(group, snapshots)
                 || Replace(group.Group) is not null,
             Groups);

@@ -22,6 +22,13 @@ internal sealed record RecoveryOfGroup
     /// </summary>
     public required string Refusal { get; init; }
 
+    /// <summary>How the group continues on several survivors; null if this store is the only one.</summary>
+    public Succession? Succession { get; init; }
+
+    /// <summary>The highest term that the replica on this store knows.</summary>
+    public ulong Term => Found.Snapshots.Select(mark => mark.Last.Term).Append(Last.Term).Append(Found.HardState.Term)
+        .Max();
+
     /// <summary>
     /// The position of the last entry on this store. If several stores remain, the one whose last entry has the highest
     /// term, and with equal terms the highest index, contains all entries of the others.

@@ -17,7 +17,8 @@ namespace Sampan.Storage.Recovery;
 /// above all known ones. This entry is a configuration whose only member is the replica on this store. The hard state
 /// next to it contains the replica's vote for itself in that term, and a commit index that includes the entry: it is
 /// committed by a quorum of this one replica, together with everything before it. Entries that may have been
-/// acknowledged are kept, because this store cannot know that they were not.
+/// acknowledged are kept, because this store cannot know that they were not. With several survivors, only the groups
+/// that continue from this store get an entry, and it lists the replicas that stay (<see cref="Succession"/>).
 /// </para>
 /// <para>
 /// Durability: one atomic batch, if everything fits into it. Otherwise, the generation is written first, and an
@@ -56,9 +57,12 @@ internal sealed class RecoveryPlan
     /// <summary>Why the recovery is refused, as sentences without a final period; empty if it is not refused.</summary>
     public IReadOnlyList<string> Refusals { get; }
 
-    /// <summary>Whether there is a group to recover, and nothing prevents it.</summary>
+    /// <summary>The stores whose descriptions were given, in ascending order; none if this store is alone.</summary>
+    public IReadOnlyList<StoreId> Survivors { get; init; } = [];
+
+    /// <summary>Whether there is something to write, and nothing prevents it.</summary>
     public bool IsNeeded => Refusals.Count == 0
-        && Groups.Any(group => group.Outcome == RecoveryOutcome.Recovered);
+        && (_records.Count > 0 || Groups.Any(group => group.Outcome == RecoveryOutcome.Recovered));
 
     /// <summary>Creates a plan from the data of a store.</summary>
     /// <param name="identity">The store.</param>
@@ -128,20 +132,9 @@ internal sealed class RecoveryPlan
         RecoveryOfGroup group, long? timeTicks, Func<RecoveredGroup, SnapshotMeta, bool> trySnapshot)
     {
         var found = group.Found;
-        var hasOwn = group.Configuration.Configuration.TryGetMember(found.Replica, out var own);
-        Invariant.Holds(hasOwn && own.Store == Identity.Store);
-        // A member with priority 0 would never be elected, and there is no other member.
-        var member = own with
-        {
-            Incarnation = Identity.Incarnation,
-            Priority = Math.Max(own.Priority, Member.DefaultPriority),
-        };
-        var configuration = new Configuration(
-            [found.Replica], [], [], [], autoLeave: false, [member], recoveryGeneration: Generation)
-        {
-            HighestReplica = group.Configuration.Configuration.HighestReplica,
-        };
-        var (term, index) = (TermAbove(group), found.LastIndex + 1);
+        var configuration = group.Succession?.ConfigurationOf(Generation) ?? AloneOf(group);
+        var term = checked(Math.Max(group.Term, group.Succession?.Term ?? 0) + 1);
+        var index = found.LastIndex + 1;
         var meta = new SnapshotMeta(new(term, index), new ConfigurationEntry(index, configuration), found.TimeTicks);
         if (trySnapshot(found, meta))
         {
@@ -155,14 +148,20 @@ internal sealed class RecoveryPlan
         return task;
     }
 
-    private static ulong TermAbove(RecoveryOfGroup group)
+    private Configuration AloneOf(RecoveryOfGroup group)
     {
-        var term = Math.Max(group.Found.HardState.Term, group.Last.Term);
-        foreach (var snapshot in group.Found.Snapshots)
+        var found = group.Found;
+        var hasOwn = group.Configuration.Configuration.TryGetMember(found.Replica, out var own);
+        Invariant.Holds(hasOwn && own.Store == Identity.Store);
+        // A member with priority 0 would never be elected, and there is no other member.
+        var member = own with
         {
-            term = Math.Max(term, snapshot.Last.Term);
-        }
-
-        return checked(term + 1);
+            Incarnation = Identity.Incarnation,
+            Priority = Math.Max(own.Priority, Member.DefaultPriority),
+        };
+        return new Configuration([found.Replica], [], [], [], autoLeave: false, [member], Generation)
+        {
+            HighestReplica = group.Configuration.Configuration.HighestReplica,
+        };
     }
 }

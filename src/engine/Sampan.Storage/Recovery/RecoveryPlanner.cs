@@ -38,7 +38,25 @@ internal sealed class RecoveryPlanner
         var isNeeded = refusals.Count == 0
             && Array.Exists(judged, group => group.Outcome == RecoveryOutcome.Recovered);
         var generation = HighestGeneration(present, records) + (isNeeded ? 1UL : 0);
-        return new RecoveryPlan(_identity, generation, judged, refusals, RecordsOf(generation, records));
+        var written = isNeeded ? RecordsOf(generation, _identity.Incarnation, records, survivors: []) : [];
+        return new RecoveryPlan(_identity, generation, judged, refusals, written);
+    }
+
+    /// <summary>Describes the store for the other survivors.</summary>
+    public Survivor Describe(IReadOnlyList<RecoveredGroup> groups, IReadOnlyList<StoreRecord> records)
+    {
+        var present = groups.Where(group => group.Replica != ReplicaId.None).OrderBy(group => group.Group).ToArray();
+        var replicas = present.Select(Classify).Select(group => new SurvivingReplica
+        {
+            Group = group.Found.Group,
+            Self = new Member(group.Found.Replica, _identity.Store, _identity.Incarnation, Member.DefaultPriority),
+            Last = group.Last,
+            Term = group.Term,
+            IsUsable = RefusalOf(group.Found, group.Configuration.Configuration) is null,
+            Members = group.Configuration.Configuration,
+        });
+        var last = records.LastOrDefault(record => record.Kind == StoreRecordKind.RecoveryGeneration);
+        return new(_identity, HighestGeneration(present, records), last?.Incarnation ?? default, [.. replicas]);
     }
 
     private RecoveryOfGroup Classify(RecoveredGroup found)
@@ -152,9 +170,12 @@ internal sealed class RecoveryPlanner
         return highest;
     }
 
-    // The generation is first. If several batches are needed, no group is recovered before the store has its new
-    // generation.
-    private List<StoreRecord> RecordsOf(ulong generation, IReadOnlyList<StoreRecord> records)
+    /// <summary>
+    /// Returns the records that exclude all other stores than the survivors. The generation is first. If several
+    /// batches are needed, no group is recovered before the store has its new generation.
+    /// </summary>
+    public static List<StoreRecord> RecordsOf(
+        ulong generation, Incarnation by, IReadOnlyList<StoreRecord> records, IReadOnlyList<StoreId> survivors)
     {
         var written = new List<StoreRecord>
         {
@@ -162,12 +183,13 @@ internal sealed class RecoveryPlanner
             {
                 Kind = StoreRecordKind.RecoveryGeneration,
                 RecoveryGeneration = generation,
-                Incarnation = _identity.Incarnation,
+                Incarnation = by,
             },
         };
         foreach (var record in records)
         {
-            if (record.Kind == StoreRecordKind.PeerIncarnation && record.Incarnation.IsBound)
+            if (record.Kind == StoreRecordKind.PeerIncarnation && record.Incarnation.IsBound
+                && !survivors.Contains(record.Peer))
             {
                 written.Add(record with { Incarnation = Incarnation.Unbound });
             }

@@ -361,7 +361,7 @@ internal sealed class QueueStore : IPlacedQueue
     }
 
     private RaftException? ObjectionTo(GroupId region) => _host.StatusOf(RegionNumber.Placement) is { } placement
-        ? Regions.Replicas.ObjectionTo(region, placement.Configuration.RecoveryGeneration)
+        ? Regions.Replicas.ObjectionTo(region, Regions.Replicas.GenerationOf(_host, placement))
         : null;
 
     // Returns the regions that may get partitions. Neighbors have different leaders, which spreads a new topic.

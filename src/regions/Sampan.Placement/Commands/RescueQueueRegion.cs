@@ -20,7 +20,7 @@ internal sealed record RescueQueueRegion(ulong Region, ulong Store, string Reaso
         var region = QueueRegions.Ensure(state, Region);
         GoalChanges.End(state, region, "a majority was lost", context.Time);
         (region.Rescuer, region.Creator, region.CreatorIncarnation) = (Store, 0, null);
-        var text = $"continue it on {state.NameOf(Store)} alone, with a gap in its offsets";
+        var text = $"continue it on {state.NameOf(Store)} alone";
         var number = GoalChanges.Record(state, Region, text, Reason, context.Time);
         GoalChanges.Close(state, number, failure: null, context.Time);
         return number;

@@ -9,13 +9,33 @@ internal static class PlacementWarnings
     private static readonly TimeSpan _silence = TimeSpan.FromSeconds(5);
 
     // Only what follows these words can be a key. Stored warnings have them too.
+    private const int MissingMax = 10;
+
+    private const string RecoveryWaits = "the recovery waits. Repeat it with all survivors, or run `sampan region "
+        + "rescue` to give up the data of which no member has a copy";
+
     private const string BeforeKey = "cannot be split";
 
     /// <summary>Returns a warning without its key, for a reader who has not logged in.</summary>
-    internal static string WithoutKey(string warning) =>
-        warning.IndexOf(BeforeKey, StringComparison.Ordinal) is >= 0 and var at
+    internal static string WithoutKey(string warning)
+    {
+        if (IsOfRecovery(warning))
+        {
+            return RecoveryWaits;
+        }
+
+        return warning.IndexOf(BeforeKey, StringComparison.Ordinal) is >= 0 and var at
             ? warning[..(at + BeforeKey.Length)]
             : warning;
+    }
+
+    /// <summary>Returns the warning of a recovery that waits, given the names of the data without a copy.</summary>
+    internal static string OfRecovery(IReadOnlyList<string> missing) =>
+        $"{RecoveryWaits}: {string.Join("; ", missing.Take(MissingMax))}"
+        + (missing.Count > MissingMax ? $"; and {missing.Count - MissingMax} more" : string.Empty);
+
+    /// <summary>Whether a warning is that of <see cref="OfRecovery"/>.</summary>
+    internal static bool IsOfRecovery(string warning) => warning.StartsWith(RecoveryWaits, StringComparison.Ordinal);
 
     /// <summary>Lists up to a number of warnings, as sentences: by region, and then the repairs that wait.</summary>
     public static IReadOnlyList<string> Find(ClusterOverview overview, int count = 100) =>

@@ -61,6 +61,10 @@ internal static class RescueSteps
         bool IsSettled(RangeClaim? owner) => owner is { IsLost: false } && owned[owner.Region].Count() == 1;
     }
 
+    /// <summary>Lists the ranges that no region has.</summary>
+    public static IEnumerable<KeyRange> FindMissing(IReadOnlyList<RangeClaim> claims) =>
+        Divide(claims).Where(part => part.Owner is null).Select(part => part.Keys);
+
     // Divides all keys by the region with the highest version; null where there is none.
     private static List<(KeyRange Keys, RangeClaim? Owner)> Divide(IReadOnlyList<RangeClaim> claims)
     {

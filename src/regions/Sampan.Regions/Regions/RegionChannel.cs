@@ -132,7 +132,8 @@ internal sealed class RegionChannel(GroupId group, StoreHost host) : IGroupChann
     {
         if (host.ReplicaOf(RegionNumber.Placement) is { } placement)
         {
-            if (_store?.Replicas.ObjectionTo(group, placement.Status.Configuration.RecoveryGeneration) is { } objection)
+            if (_store?.Replicas.ObjectionTo(group, _store.Replicas.GenerationOf(host, placement.Status))
+                is { } objection)
             {
                 throw objection;
             }

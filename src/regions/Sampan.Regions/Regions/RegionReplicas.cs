@@ -9,6 +9,8 @@ namespace Sampan.Regions;
 /// <summary>Which stores have replicas of a region, as this store knows it. Any thread.</summary>
 internal sealed class RegionReplicas
 {
+    private const string AfterRecovery = "the regions are being repaired after a recovery; see `sampan region list`";
+
     // Guards the fields below. The state itself never changes.
     private readonly Lock _gate = new();
     private PlacementState _state = new();
@@ -52,6 +54,34 @@ internal sealed class RegionReplicas
             }
         }
     }
+
+    /// <summary>Whether this process has had the newest configuration of the placement group.</summary>
+    public bool HasCaughtUp
+    {
+        get
+        {
+            lock (_gate)
+            {
+                return field;
+            }
+        }
+
+        set
+        {
+            lock (_gate)
+            {
+                field = value;
+            }
+        }
+    }
+
+    /// <summary>
+    /// Returns the recovery generation of the cluster. A survivor has it before its replica of the placement group
+    /// does. That replica counts in the end, because a recovery does not change a group with one member.
+    /// </summary>
+    public ulong GenerationOf(StoreHost host, GroupStatus placement) => HasCaughtUp
+        ? placement.Configuration.RecoveryGeneration
+        : Math.Max(placement.Configuration.RecoveryGeneration, host.RecoveryGeneration);
 
     /// <summary>Returns the stores with a voter, the likely leader first; none if the region is not known.</summary>
     public IReadOnlyList<StoreId> Of(GroupId region) =>
@@ -115,7 +145,7 @@ internal sealed class RegionReplicas
     /// <summary>Returns why a region must not serve clients, after a majority was lost; null if it may.</summary>
     public RaftException? ObjectionTo(GroupId region, ulong recoveryGeneration) =>
         State is var state && state.RecoveryGeneration != recoveryGeneration
-            ? new(RaftErrorCode.NoLeader, RequestOutcome.NotApplied, "the regions are being repaired after a recovery")
+            ? new(RaftErrorCode.NoLeader, RequestOutcome.NotApplied, AfterRecovery)
         : state.LostRegions.Contains(RegionNumber.Of(region))
             ? new(
                 RaftErrorCode.UnknownGroup,

@@ -137,6 +137,8 @@ internal sealed class RegionStore : IDisposable
     public void AddAnswers(StoreHost host)
     {
         Comparison = new RegionComparison(host, this);
+        host.Questions.Answer(Question.Regions, _ => Survivors.DescribeRegions(host));
+        host.Questions.Answer(Question.GivenUp, reader => GivenUpReplicas.Answer(Replicas.State, reader));
         host.Questions.Answer(Question.LastEntry, host.Replicas.DescribeLastEntry);
         host.Questions.AnswerLater(Question.WholeLog, reader => host.Replicas.ApplyWholeLogAsync(new(reader.UInt64())));
         host.Questions.AnswerLater(Question.RegionHash, Comparison.AnswerAsync);

@@ -2,6 +2,7 @@ using Sampan.Etcd.Machine;
 using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Protocol.Etcd;
+using Sampan.Regions.Agents;
 using Sampan.Server.Parts;
 using Sampan.Server.Stores;
 using Member = Sampan.Protocol.Etcd.Member;
@@ -50,6 +51,13 @@ internal sealed class MemberWatch(MemberCore core)
     private async Task<bool> HasLeftAsync(CancellationToken stopping)
     {
         var hasLeft = await TryDeleteAsync(EtcdGroup.Id, stopping).ConfigureAwait(false);
+        if (hasLeft)
+        {
+            var others = core.Options.Members.Select(member => member.Id).Union(core.Regions.Replicas.State.Stores.Keys)
+                .Except([core.Options.Self.Id]);
+            await GivenUpReplicas.DeleteAsync(core.Host, others, stopping).ConfigureAwait(false);
+        }
+
         // A group that the program lacks is stopped here.
         foreach (var group in hasLeft ? _groups.List().Where(group => group.Status.Failure is null) : [])
         {

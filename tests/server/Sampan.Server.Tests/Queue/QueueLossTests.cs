@@ -83,7 +83,7 @@ public sealed partial class QueueLossTests : IAsyncLifetime
         var rescue = await RunAsync("region rescue");
         Assert.Contains(loss, rescue);
         Assert.NotEmpty(Directory.GetFiles($"{partial.Parent}", "keep", SearchOption.AllDirectories));
-        Assert.Contains($"Region {RegionOf("orders")}: continue it on store2 alone, with a gap", rescue);
+        Assert.Contains($"Region {RegionOf("orders")}: continue it on store2 alone, because", rescue);
         Assert.EndsWith("All regions are available again.", rescue);
         Assert.Contains("orders 1 2 ", await RunAsync("topics"));
         Assert.Matches("packing .* 0$", await RunAsync("consumers"));
@@ -129,8 +129,10 @@ public sealed partial class QueueLossTests : IAsyncLifetime
         await StopAsync(1, 2, 3);
 
         var done = await CommandRun.OfAsync("recover", _options[0].DataPath, "--give-up-others");
-        Assert.Contains("If a queue region has no replica on this member", done.Output, StringComparison.Ordinal);
+        Assert.Contains("If no survivor has a replica of a region", done.Output, StringComparison.Ordinal);
         await StartAsync(0);
+        await Poll.UntilContainsAsync("has a copy: the partitions gone-0.", () => RunAsync("region rescue --dry-run"));
+        await RunAsync("region rescue");
 
         await SendAsync(producer, _orders, "c");
         await SendAsync(producer, gone, "new");

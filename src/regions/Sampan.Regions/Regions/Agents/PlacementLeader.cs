@@ -138,8 +138,12 @@ internal sealed class PlacementLeader(StoreHost host, PlacementOptions options, 
         }
         else if (isRescue)
         {
-            await new RegionRescue(host, groups, placement, _client, term) { Store = Store }.RunAsync(Queue)
-                .ConfigureAwait(false);
+            var rescue = new RegionRescue(host, groups, placement, _client, term) { Store = Store };
+            if (await rescue.RunAsync(Queue).ConfigureAwait(false) is { } obstacle)
+            {
+                _obstacle = [obstacle];
+                return false;
+            }
         }
         else if (Survey(overview, queue) is { } decision)
         {

@@ -27,16 +27,41 @@ internal sealed class QueueRescue(
     private readonly PlacementCopier _copier = new();
     private readonly Configuration _cluster = placement.Status.Configuration;
 
+    /// <summary>After a recovery, the regions of which other stores have replicas.</summary>
+    public IReadOnlyCollection<ulong> Elsewhere { get; init; } = [];
+
+    /// <summary>The regions of this store.</summary>
+    public RegionStore? Store { get; init; }
+
+    /// <summary>Names the partitions of each region of which no store has a copy.</summary>
+    public async Task<List<string>> FindMissingAsync(StoreId[] stores, IPlacedQueue? queue)
+    {
+        var state = await _copier.ReadAsync(placement, term.Ended).ConfigureAwait(false);
+        var missing = new List<string>();
+        foreach (var known in QueueRegions.Of(state).Where(one => !stores.Contains(new StoreId(one.Creator))))
+        {
+            var region = RegionNumber.ToGroup(known.Region);
+            var best = await new Survivors(host, groups, _cluster).FindAsync(region, term.Ended).ConfigureAwait(false);
+            if (best is null && queue is not null
+                && await queue.NamePartitionsAsync(region, term.Ended).ConfigureAwait(false) is [_, ..] partitions)
+            {
+                missing.Add(partitions);
+            }
+        }
+
+        return missing;
+    }
+
     /// <summary>Returns when each queue region has a majority. Throws a <see cref="RaftException"/>.</summary>
     /// <param name="stores">The members of the cluster, which must all answer.</param>
     /// <param name="queue">The queue of this store; null if it has none.</param>
-    /// <param name="isRecovery">Whether the cluster was recovered from one member.</param>
+    /// <param name="isRecovery">Whether the cluster was recovered.</param>
     public async Task RunAsync(StoreId[] stores, IPlacedQueue? queue, bool isRecovery)
     {
         var recovered = isRecovery ? queue : null;
         var state = await _copier.ReadAsync(placement, term.Ended).ConfigureAwait(false);
         var (alone, continued) = (new List<GroupId>(), new List<ulong>());
-        var all = state.Regions.Keys.Union(groups.List().Select(group => RegionNumber.Of(group.Id)));
+        var all = state.Regions.Keys.Union(groups.List().Select(group => RegionNumber.Of(group.Id))).Union(Elsewhere);
         foreach (var region in all.Where(RegionNumber.IsQueue).ToArray())
         {
             var known = state.Regions.GetValueOrDefault(region);
@@ -66,7 +91,7 @@ internal sealed class QueueRescue(
             }
             else if (recovered is not null)
             {
-                // The recovery has made it a group of its own. It serves no client before the rescue ends.
+                // The recovery has given it a majority. It serves no client before the rescue ends.
                 alone.Add(RegionNumber.ToGroup(region));
                 await new LocalChannel(alone[^1], host).ReadAsync(default, ReadConsistency.Linearizable, term.Ended)
                     .ConfigureAwait(false);
@@ -75,9 +100,23 @@ internal sealed class QueueRescue(
 
         // The skips come last, when all regions have leaders, because each retry makes the gaps larger.
         await WaitForRescuersAsync(continued).ConfigureAwait(false);
+        RequireReports(alone);
         for (var i = 0; recovered is not null && i < alone.Count; i++)
         {
             await SkipAsync(alone[i], recovered).ConfigureAwait(false);
+        }
+    }
+
+    // A skip depends on the term of its region. Without a replica, this store knows that term only from a report.
+    private void RequireReports(List<GroupId> recovered)
+    {
+        foreach (var region in recovered.Where(one => host.StatusOf(one) is null).Select(RegionNumber.Of))
+        {
+            if (Store?.Replicas.State.Regions.GetValueOrDefault(region)?.Report?.Version != _cluster.RecoveryGeneration)
+            {
+                var reason = $"region {RegionNumber.NameOf(region)} has not reported its leader yet";
+                throw new RaftException(RaftErrorCode.NoLeader, RequestOutcome.NotApplied, reason);
+            }
         }
     }
 

@@ -91,6 +91,14 @@ internal sealed class RegionAgent
     // Returns the time until the next check, if no goal changes before.
     private async Task<TimeSpan> CheckAsync(IRaftGroup placement, CancellationToken stopping)
     {
+        if (_replicas.GenerationOf(_host, placement.Status) > placement.Status.Configuration.RecoveryGeneration)
+        {
+            // The placement group continues from another survivor, so the goals here are from before the recovery.
+            await placement.ReadAsync(_copier, ReadConsistency.Linearizable, stopping).ConfigureAwait(false);
+            await SurveyAsync(placement, stopping).ConfigureAwait(false);
+            _replicas.HasCaughtUp = true;
+        }
+
         // A large cluster checks all regions once a second, and in between only those that are changing.
         var isPartial = _replicas.State.Regions.Count > RegionWindow.RegionsMax
             && _host.Time.GetElapsedTime(_surveyedAt) < _idleInterval;
@@ -108,6 +116,13 @@ internal sealed class RegionAgent
         // After a recovery, the regions are at different points in time. No keys move until that is repaired.
         var generation = placement.Status.Configuration.RecoveryGeneration;
         var movable = generation == state.RecoveryGeneration ? led : [];
+        if (generation != state.RecoveryGeneration
+            && _machines.Find(RegionNumber.ToGroup(RegionNumber.First)) is { } first
+            && RegionRescue.IsAnew(first.Report, _host.Self, state.Regions.GetValueOrDefault(RegionNumber.First)))
+        {
+            // Its report would hide that the keys of the lost region are missing.
+            led.Remove(RegionNumber.First);
+        }
 
         // The keys of an open move are unavailable, so it does not wait until the placement group takes a report.
         BeginWork(movable.Where(region => FindOpenMove(region) is not null), state);

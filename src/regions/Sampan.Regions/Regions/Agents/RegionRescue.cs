@@ -5,6 +5,7 @@ using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Placement;
 using Sampan.Placement.Commands;
+using Sampan.Placement.Schedulers;
 using Sampan.Placement.State;
 using Sampan.Regions.Machine.Format;
 using Sampan.Regions.Machine.Moves;
@@ -39,6 +40,9 @@ internal sealed class RegionRescue(
     // were lost: clients accept the new owners, and fencing tokens still rise.
     private ulong _version = (ulong)(host.Time.GetUtcNow() - DateTimeOffset.UnixEpoch).Ticks / 10;
 
+    // After a recovery, the regions of which other stores have replicas.
+    private SortedSet<ulong> _elsewhere = [];
+
     // The point from which a recovery continues; null if the regions keep what they have.
     private RecoveryPoint? _point;
 
@@ -46,12 +50,46 @@ internal sealed class RegionRescue(
     public RegionStore? Store { get; init; }
 
     /// <summary>Returns when each key has one owner, or when the rescue has ended with a reason why not.</summary>
-    public async Task RunAsync(IPlacedQueue? queue)
+    /// <returns>Null, or a warning that says why a recovery waits for an administrator.</returns>
+    public async Task<string?> RunAsync(IPlacedQueue? queue)
     {
         _state = await _copier.ReadAsync(placement, term.Ended).ConfigureAwait(false);
-        var isRecovery = _cluster.RecoveryGeneration != _state.RecoveryGeneration;
-        await ProposeAsync(new BeginRescue("the cluster was recovered from one member")).ConfigureAwait(false);
+        var isRecovery = IsRecovery;
         var stores = _cluster.Members.ToArray().Select(member => member.Store).ToArray();
+        if (isRecovery)
+        {
+            _elsewhere = await new Survivors(host, groups, _cluster).ListOthersAsync(_state, term.Ended)
+                .ConfigureAwait(false);
+            if (await MaybeHandOverAsync(stores).ConfigureAwait(false))
+            {
+                return null;
+            }
+
+            // Only an administrator gives up data, because another member may still have it.
+            if (_state.Rescue == 0 && await FindMissingAsync(stores, queue).ConfigureAwait(false) is [_, ..] missing)
+            {
+                return PlacementWarnings.OfRecovery(missing);
+            }
+        }
+
+        await ProposeAsync(new BeginRescue("the cluster was recovered")).ConfigureAwait(false);
+        await ExecuteAsync(stores, queue, isRecovery).ConfigureAwait(false);
+        return null;
+    }
+
+    /// <summary>Whether a recovered store has created the first region again, with all keys and no values.</summary>
+    public static bool IsAnew(RegionReport found, StoreId store, KnownRegion? known)
+    {
+        if (found is not { Version: 1, Revision: 0, Range: not null } || known?.Report is not { } report)
+        {
+            return false;
+        }
+
+        return report.Version > 1 || !report.Voters.Concat(report.Learners).Contains(store.Value);
+    }
+
+    private async Task ExecuteAsync(StoreId[] stores, IPlacedQueue? queue, bool isRecovery)
+    {
         var absent = stores.Where(store => !host.CanReach(store)).ToArray();
         if (absent.Length > 0 && !isRecovery)
         {
@@ -62,17 +100,10 @@ internal sealed class RegionRescue(
         }
 
         var claims = await ReadClaimsAsync(stores).ConfigureAwait(false);
-        if (isRecovery && FindRecovered(claims) is { } other)
-        {
-            // Only that member can have a recovery point.
-            await placement.TransferLeadershipAsync(other, term.Ended).ConfigureAwait(false);
-            return;
-        }
-
         var recovered = isRecovery ? ++_version : 0;
         var writes = new RescuedWrites(
             claims, isRecovery, _state, host.Events.OnRemark, decision => ProposeAsync(decision).AsTask());
-        var latest = isRecovery ? Store?.Points?.FindLatest(_state) : null;
+        var latest = isRecovery ? FindPoint() : null;
         _point = isRecovery && await MaybeRecordPointAsync(claims, latest).ConfigureAwait(false) ? latest : null;
         await (_point is null ? writes.ListAsync(ReadAsync) : Task.CompletedTask).ConfigureAwait(false);
 
@@ -96,13 +127,46 @@ internal sealed class RegionRescue(
         }
 
         await RewindAsync(claims).ConfigureAwait(false);
-        await new QueueRescue(host, groups, placement, client, term).RunAsync(stores, queue, isRecovery)
-            .ConfigureAwait(false);
+        await OfQueue.RunAsync(stores, queue, isRecovery).ConfigureAwait(false);
         ulong[] lost = [.. _found.Where(found => hasKeys && found.Value?.IsLost != false).Select(one => one.Key)];
         await ProposeAsync(new EndRescue(lost, _cluster.RecoveryGeneration, recovered)).ConfigureAwait(false);
     }
 
     private StoreId Self => host.Self;
+
+    private bool IsRecovery => _cluster.RecoveryGeneration != _state.RecoveryGeneration;
+
+    private QueueRescue OfQueue => new(host, groups, placement, client, term) { Elsewhere = _elsewhere, Store = Store };
+
+    // Returning to the point of this store would discard what other survivors have.
+    private RecoveryPoint? FindPoint() => _elsewhere.Count == 0 ? Store?.Points?.FindLatest(_state) : null;
+
+    // Only a recovered member can have a recovery point.
+    private async Task<bool> MaybeHandOverAsync(StoreId[] stores)
+    {
+        if (FindRecovered(await ReadClaimsAsync(stores).ConfigureAwait(false)) is not { } other)
+        {
+            return false;
+        }
+
+        await placement.TransferLeadershipAsync(other, term.Ended).ConfigureAwait(false);
+        return true;
+    }
+
+    // Names the keys and the partitions of which no member has a copy.
+    private async Task<string[]> FindMissingAsync(StoreId[] stores, IPlacedQueue? queue)
+    {
+        var claims = await ReadClaimsAsync(stores).ConfigureAwait(false);
+        var hasKeys = claims.Count > 0 || RegionReplicas.HasKeys(_state, host);
+        var isRewound = FindPoint() is not null && MayHavePartialWrites(claims);
+        var keys = hasKeys && !isRewound ? RescueSteps.FindMissing(claims) : [];
+        var partitions = await OfQueue.FindMissingAsync(stores, queue).ConfigureAwait(false);
+        return
+        [
+            .. keys.Select(range => $"the keys {KeyBounds.Of(range)}"),
+            .. partitions.Select(names => $"the partitions {names}"),
+        ];
+    }
 
     // Members that were added after the recovery have no regions yet.
     private ReplicaId? FindRecovered(List<RangeClaim> claims) =>
@@ -124,12 +188,7 @@ internal sealed class RegionRescue(
             return true;
         }
 
-        var mayHaveSteps = Store?.Points?.HasSteps != false
-            || claims.Exists(claim => Store.Machines.Find(claim.Region) is null);
-
-        // After a merge, the emptied region has the same version as the one that has its keys.
-        if (!mayHaveSteps || claims.MaxBy(claim => (claim.Report.Version, claim.Report.Range is not null)) is null
-            or { Report.Range: { Start.IsEmpty: true, IsUnbounded: true } })
+        if (!MayHavePartialWrites(claims))
         {
             return false;
         }
@@ -137,6 +196,16 @@ internal sealed class RegionRescue(
         host.Events.OnRemark($"the rescue must {text}, because {reason}");
         await ProposeAsync(new RecordRescue(RegionNumber.First, Creator: 0, text, reason)).ConfigureAwait(false);
         return true;
+    }
+
+    private bool MayHavePartialWrites(List<RangeClaim> claims)
+    {
+        var mayHaveSteps = Store?.Points?.HasSteps != false
+            || claims.Exists(claim => Store.Machines.Find(claim.Region) is null);
+
+        // After a merge, the emptied region has the same version as the one that has its keys.
+        var newest = claims.MaxBy(claim => (claim.Report.Version, claim.Report.Range is not null));
+        return mayHaveSteps && newest is not (null or { Report.Range: { Start.IsEmpty: true, IsUnbounded: true } });
     }
 
     private async Task RewindAsync(List<RangeClaim> claims)
@@ -194,20 +263,18 @@ internal sealed class RegionRescue(
         static (GroupId, ulong) VersionOf(RangeClaim claim) => (claim.Region, claim.Report.Version);
     }
 
-    // After a recovery, the placement group may not know all regions of this store.
+    // After a recovery, the placement group may not know all regions of the survivors.
     private async Task FindReplicasAsync(StoreId[] stores)
     {
         var all = _state.Regions.Keys.Union(groups.List().Select(group => RegionNumber.Of(group.Id)))
-            .Append(RegionNumber.First).Except([0UL, .. _state.LostRegions, .. _found.Keys])
+            .Union(_elsewhere).Append(RegionNumber.First).Except([0UL, .. _state.LostRegions, .. _found.Keys])
             .Where(region => !RegionNumber.IsQueue(region)).ToArray();
         foreach (var region in all)
         {
             var known = _state.Regions.GetValueOrDefault(region);
             _version = Math.Max(_version, known?.Report?.Version ?? 0);
             var best = await FindClaimAsync(RegionNumber.ToGroup(region)).ConfigureAwait(false);
-
-            // A recovered member without the first region creates it again, with all keys and no values.
-            var isAnew = best?.Report is { Version: 1, Revision: 0, Range: not null } && known?.Report?.Version > 1;
+            var isAnew = IsRecovery && best is not null && IsAnew(best.Report, best.Store, known);
             if (best is not null || !stores.Contains(new StoreId(known?.Creator ?? 0)))
             {
                 _found.Add(region, isAnew ? null : best);

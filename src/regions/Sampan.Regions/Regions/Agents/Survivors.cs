@@ -3,6 +3,7 @@ using Sampan.Composition;
 using Sampan.Health;
 using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
+using Sampan.Placement;
 
 namespace Sampan.Regions.Agents;
 
@@ -40,6 +41,36 @@ internal sealed class Survivors(StoreHost host, IGroupDirectory groups, Configur
         }
 
         return (best.Store, isLost);
+    }
+
+    /// <summary>Answers <see cref="Question.Regions"/>.</summary>
+    public static byte[] DescribeRegions(StoreHost host) => StoreQuestions.Encode(
+        [.. host.Groups.List().Select(group => RegionNumber.Of(group.Id)).Where(region => region > 0)]);
+
+    /// <summary>Lists the regions on the other stores. After a recovery, the placement group can lack some.</summary>
+    public async Task<SortedSet<ulong>> ListOthersAsync(PlacementState state, CancellationToken cancellation)
+    {
+        ulong[] others = [.. cluster.Members.ToArray().Select(one => one.Store.Value).Except([host.Self.Value])];
+        var answers = await host.Questions.AskAsync(others, Question.Regions, [], cancellation).ConfigureAwait(false);
+        if (Array.FindAll(others, store => answers.GetValueOrDefault(store) is null) is [_, ..] silent)
+        {
+            throw new RaftException(
+                RaftErrorCode.Unavailable,
+                RequestOutcome.NotApplied,
+                $"there is no answer from {state.NamesOf(silent)}, which may have the newest data. Start each member "
+                + "with this release, or remove it if it is lost");
+        }
+
+        var regions = new SortedSet<ulong>();
+        foreach (var store in others)
+        {
+            for (var reader = new ByteReader(answers[store]); reader.HasMore && !reader.IsDamaged;)
+            {
+                regions.Add(reader.UInt64());
+            }
+        }
+
+        return regions;
     }
 
     private async Task<Replica?> ReadAsync(StoreId store, GroupId region, CancellationToken cancellation)
