@@ -9,11 +9,14 @@ internal static class AlarmPlan
     /// <summary>The time between messages. DingTalk blocks a robot that sends more than 20 a minute.</summary>
     public static readonly TimeSpan Pause = TimeSpan.FromSeconds(10);
 
+    /// <summary>An alarm has had no items for at least this time when a receiver gets its end.</summary>
+    public static readonly TimeSpan EndDelayMin = TimeSpan.FromMinutes(1);
+
     private const int GrowthFactor = 10;
     private const int DoublingsMax = 5;
 
     private static readonly TimeSpan _reminder = TimeSpan.FromHours(4);
-    private static readonly TimeSpan _end = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan _endRepeated = TimeSpan.FromMinutes(15);
     private static readonly TimeSpan _return = TimeSpan.FromHours(1);
 
     /// <summary>Whether the last message is so recent that the next one must wait.</summary>
@@ -39,12 +42,23 @@ internal static class AlarmPlan
             .OrderBy(report => report.Kind),
     ];
 
-    /// <summary>Returns a report for each alarm that is active, and that the receiver knows to be active.</summary>
-    public static IEnumerable<AlarmReport> ListRenewals(
-        IReadOnlyDictionary<string, Alarm> active, Announcements known) =>
-        from told in known.Alarms
-        where told.Value is { EndedAt: null, MayBeOver: false } && active.ContainsKey(told.Key)
-        select new AlarmReport(ReportKind.Reminder, active[told.Key], told.Value.Since);
+    /// <summary>Returns what a receiver that holds states must know: the active alarms, and the recent ends.</summary>
+    public static IEnumerable<AlarmReport> ListStates(
+        IReadOnlyDictionary<string, Alarm> active, Announcements known, DateTimeOffset now)
+    {
+        foreach (var (name, told) in known.Alarms)
+        {
+            var alarm = active.GetValueOrDefault(name);
+            if (alarm is not null && told is { EndedAt: null, MayBeOver: false })
+            {
+                yield return new AlarmReport(ReportKind.Reminder, alarm, told.Since);
+            }
+            else if (alarm is null && now - told.EndedAt <= _endRepeated)
+            {
+                yield return EndOf(name, told) with { EndsAt = told.EndedAt };
+            }
+        }
+    }
 
     /// <summary>Returns the message with some of the reports that are due.</summary>
     public static DueMessage MessageOf(Announcements known, IReadOnlyList<AlarmReport> reports, DateTimeOffset now) =>
@@ -100,12 +114,15 @@ internal static class AlarmPlan
         IReadOnlyDictionary<string, DateTimeOffset> missingSince,
         DateTimeOffset now)
     {
-        var delay = _end * (1 << Math.Clamp(before.Returns, 0, DoublingsMax));
+        var delay = EndDelayMin * (1 << Math.Clamp(before.Returns, 0, DoublingsMax));
         return before.EndedAt is null && !IsForgotten(before, now)
             && missingSince.TryGetValue(name, out var since) && now - since >= delay
-            ? new AlarmReport(ReportKind.Over, new Alarm { Name = name, Count = 0, Items = [] }, before.Since)
+            ? EndOf(name, before)
             : null;
     }
+
+    private static AlarmReport EndOf(string name, Announcement before) =>
+        new(ReportKind.Over, new Alarm { Name = name, Count = 0, Items = [] }, before.Since);
 
     private static Announcements After(Announcements known, IEnumerable<AlarmReport> reports, DateTimeOffset now)
     {

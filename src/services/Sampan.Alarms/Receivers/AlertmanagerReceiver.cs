@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Text.Json;
 using Sampan.Plan;
 
@@ -36,11 +37,24 @@ internal sealed class AlertmanagerReceiver(
         }
     }
 
-    // Alertmanager refuses an end before the start, which can be from the clock of an earlier leader.
+    // Alertmanager compares the times with its own clock, and takes an end in its future for a firing alert. So an end
+    // has the time of the alarm's real end, which is the same in each repetition.
     private WebhookAlert AlertOf(AlarmReport report)
     {
         var now = time.GetUtcNow();
-        var alert = WebhookAlert.Of(report with { Since = report.Since < now ? report.Since : now }, origin, now);
-        return report.Kind == ReportKind.Over ? alert : alert with { EndsAt = (now + _validity).UtcDateTime };
+        var isOver = report.Kind == ReportKind.Over;
+        var end = isOver ? (report.EndsAt ?? now) - AlarmPlan.EndDelayMin : report.EndsAt ?? (now + _validity);
+
+        // Alertmanager refuses an end before the start, which can be from the clock of an earlier leader.
+        DateTimeOffset[] latest = [report.Since, now, end];
+        var alert = WebhookAlert.Of(report with { Since = latest.Min() }, origin, now);
+        var labels = new Dictionary<string, string>(alert.Labels, StringComparer.Ordinal);
+        if (!isOver && report.EndsAt is not null)
+        {
+            // Alertmanager tells no one about an alert whose labels are already firing.
+            labels["test"] = report.Since.UtcDateTime.ToString("u", CultureInfo.InvariantCulture);
+        }
+
+        return alert with { Labels = labels, EndsAt = end.UtcDateTime };
     }
 }

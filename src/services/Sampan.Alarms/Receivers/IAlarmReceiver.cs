@@ -8,7 +8,10 @@ internal interface IAlarmReceiver
     /// <summary>The name, which distinguishes it from other receivers, also after a restart.</summary>
     string Name { get; }
 
-    /// <summary>How often it must get all active alarms again, also acknowledged ones; null if it need not.</summary>
+    /// <summary>
+    /// How often a receiver that holds states gets them all again, so that no single message matters. Null for a
+    /// receiver that passes each message on.
+    /// </summary>
     TimeSpan? RenewalInterval => null;
 
     /// <summary>

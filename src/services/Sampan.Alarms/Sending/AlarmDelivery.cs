@@ -23,7 +23,10 @@ internal sealed class AlarmDelivery
     private Task _running = Task.CompletedTask;
     private Announcements? _known;
     private bool _isStored = true;
-    private bool _hasPassedTest;
+    private AlarmReport? _passedTest;
+
+    // The last test that the receiver has accepted. It changes only between two deliveries.
+    private AlarmReport? _test;
     private long? _renewedAt;
 
     // Of the first failure since the receiver had all messages, by the monotonic clock.
@@ -85,7 +88,7 @@ internal sealed class AlarmDelivery
     }
 
     /// <summary>Notes that the receiver has accepted a test message, so that retries do not wait any longer.</summary>
-    public void NotePassedTest() => _hasPassedTest = true;
+    public void NotePassedTest(AlarmReport test) => _passedTest = test;
 
     /// <summary>
     /// Sends what is due, unless a delivery still runs. Returns at once. Throws the exception of the last delivery, if
@@ -98,9 +101,11 @@ internal sealed class AlarmDelivery
         if (_running.IsCompleted)
         {
             await _running.ConfigureAwait(false);
-            if (_hasPassedTest)
+            if (_passedTest is not null)
             {
-                (_hasPassedTest, _hasAccepted) = (false, true);
+                _test = _passedTest;
+                _passedTest = null;
+                _hasAccepted = true;
                 _retries.Delivered([]);
             }
 
@@ -157,7 +162,16 @@ internal sealed class AlarmDelivery
         }
 
         _renewedAt = _time.GetTimestamp();
-        foreach (var reports in AlarmPlan.ListRenewals(active, known).Chunk(RenewalsMax))
+        var now = _time.GetUtcNow();
+        var states = AlarmPlan.ListStates(active, known, now).ToList();
+        if (_test is { } test && now < test.EndsAt)
+        {
+            states.Add(test);
+        }
+
+        // After a failure, even an empty list shows whether the receiver works again.
+        var needsAnswer = states.Count == 0 && _failingSince is not null && !_hasAccepted;
+        foreach (var reports in needsAnswer ? [[]] : states.Chunk(RenewalsMax))
         {
             if (!await DeliverAsync(receiver, reports, ended).ConfigureAwait(false))
             {

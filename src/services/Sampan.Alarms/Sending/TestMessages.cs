@@ -15,7 +15,10 @@ internal sealed class TestMessages(
     IReadOnlyDictionary<string, AlarmDelivery> deliveries,
     TimeProvider time) : IAlarmChecks
 {
-    private (string Id, Task<TestAnswer[]> Answers)? _running;
+    // By default, Alertmanager waits 30 seconds before it passes an alert on, and 5 minutes if its group is not new.
+    private static readonly TimeSpan _duration = TimeSpan.FromMinutes(5);
+
+    private (string Id, AlarmReport Test, Task<TestAnswer[]> Answers)? _running;
     private long? _startedAt;
 
     /// <inheritdoc/>
@@ -33,7 +36,8 @@ internal sealed class TestMessages(
             && (_startedAt is not { } last || time.GetElapsedTime(last) >= AlarmPlan.Pause))
         {
             var user = await store.ReadAsync($"{keys.TestRequests}{id}", cancellation).ConfigureAwait(false);
-            _running = (id, Task.WhenAll(receivers().Select(one => TestAsync(one, user, cancellation))));
+            var test = TestOf(user);
+            _running = (id, test, Task.WhenAll(receivers().Select(one => TestAsync(one, test, cancellation))));
             _startedAt = time.GetTimestamp();
         }
 
@@ -45,7 +49,7 @@ internal sealed class TestMessages(
             var result = new TestResult { Receivers = await done.Answers.ConfigureAwait(false) };
             foreach (var answer in result.Receivers.Where(answer => answer.Failure is null))
             {
-                deliveries.GetValueOrDefault(answer.Name)?.NotePassedTest();
+                deliveries.GetValueOrDefault(answer.Name)?.NotePassedTest(done.Test);
             }
 
             changes.Add(KeyValuePair.Create(
@@ -61,13 +65,12 @@ internal sealed class TestMessages(
             .Select(key => key[prefix.Length..]).Where(AlarmKeys.IsName),
     ];
 
-    // The alarm ends at once, so that no incident stays open at an on-call service.
-    private async Task<TestAnswer> TestAsync(IAlarmReceiver receiver, string? user, CancellationToken ended)
+    // The alarm ends at once, so that no incident stays open at an on-call service. A receiver that holds states would
+    // then tell no one, so it gets an alarm that ends by itself.
+    private static async Task<TestAnswer> TestAsync(IAlarmReceiver receiver, AlarmReport test, CancellationToken ended)
     {
-        var item = new AlarmItem("default", $"This is a test by {PlainText.Name(user)}. No action is needed.");
-        var (alarm, now) = (new Alarm { Name = AlarmText.TestName, Count = 1, Items = [item] }, time.GetUtcNow());
-        AlarmReport[] reports =
-            [new(ReportKind.New, alarm, now), new(ReportKind.Over, alarm with { Count = 0, Items = [] }, now)];
+        var end = new AlarmReport(ReportKind.Over, test.Alarm with { Count = 0, Items = [] }, test.Since);
+        AlarmReport[] reports = receiver.RenewalInterval is null ? [test, end] : [test];
         foreach (var message in receiver.Divide(reports))
         {
             if (await AlarmDelivery.TrySendAsync(receiver, message, ended).ConfigureAwait(false) is { } failure)
@@ -77,5 +80,13 @@ internal sealed class TestMessages(
         }
 
         return new TestAnswer(receiver.Name, Failure: null);
+    }
+
+    private AlarmReport TestOf(string? user)
+    {
+        var item = new AlarmItem("default", $"This is a test by {PlainText.Name(user)}. No action is needed.");
+        var alarm = new Alarm { Name = AlarmText.TestName, Count = 1, Items = [item] };
+        var now = time.GetUtcNow();
+        return new AlarmReport(ReportKind.New, alarm, now) { EndsAt = now + _duration };
     }
 }

@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Logging.Abstractions;
 using Sampan.Alarms.Tests.Fixture;
+using Sampan.Plan;
 using Sampan.Receivers;
 using Sampan.Sending;
 using Sampan.Testing;
@@ -49,7 +50,8 @@ public sealed class AlarmDeliveryTests
         Assert.Equal(["Reminder backup"], await RunAsync(seconds: 70));
 
         _active.Clear();
-        Assert.Equal(["Over backup"], await RunAsync(seconds: 600));
+        Assert.Equal(["Over backup"], (await RunAsync(seconds: 1000)).Distinct());
+        Assert.Empty(await RunAsync(seconds: 600));
     }
 
     [Theory]
@@ -125,7 +127,7 @@ public sealed class AlarmDeliveryTests
         Assert.Equal(10, _chat.Count);
         await RunAsync(seconds: 3000);
         _chat.Refusal = null;
-        Delivery.NotePassedTest();
+        Delivery.NotePassedTest(new(ReportKind.New, _active["a0"], _time.GetUtcNow()));
         Assert.Equal(100, (await RunAsync(seconds: 140)).Count);
     }
 
