@@ -137,10 +137,9 @@ internal sealed class ConsulApi : IAsyncDisposable
 
     private async Task<ConsulResponse> RouteAsync(HttpContext http)
     {
-        if (IsOfPage(http.Request))
+        if (WebPages.FindRefusal(http) is { } refusal)
         {
-            throw new ConsulException(
-                StatusCodes.Status403Forbidden, "Permission denied: web pages may not use this API.");
+            throw new ConsulException(StatusCodes.Status403Forbidden, $"Permission denied: {refusal}");
         }
 
         var request = ConsulRequest.Of(http);
@@ -168,10 +167,6 @@ internal sealed class ConsulApi : IAsyncDisposable
         // A change has several steps, so it continues if the client leaves.
         return await found.AnswerAsync(request.In(found), _stop.Token).ConfigureAwait(false);
     }
-
-    // Without this check, each page in a browser of this computer could change keys.
-    private static bool IsOfPage(HttpRequest request) =>
-        request.Headers.Origin.Count > 0 || $"{request.Headers["Sec-Fetch-Site"]}" is "cross-site" or "same-site";
 
     private static async Task WriteAsync(HttpContext http, ConsulResponse response)
     {
