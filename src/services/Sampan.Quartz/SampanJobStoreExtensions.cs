@@ -10,6 +10,7 @@ using Quartz.Serialization.SystemTextJson;
 using Sampan.Claims;
 using Sampan.Connections;
 using Sampan.Earlier;
+using Sampan.JobHistories;
 using Sampan.Jobs;
 using Sampan.JobStorage;
 using Sampan.JobTenants;
@@ -65,6 +66,7 @@ public static class SampanJobStoreExtensions
         }
 
         RunningWork.AddTo(quartz.Services);
+        ClusterHistoryStore.AddTo(quartz.Services);
         AddTenants(quartz);
         DeclareName(quartz, start);
         return quartz.UseJobStore(provider =>
@@ -76,6 +78,7 @@ public static class SampanJobStoreExtensions
                 options,
                 services);
             check.Observe(store);
+            provider.GetRequiredService<ClusterHistoryStore>().Add(services.Name, store.History);
             if (LetsJobsFinish(provider, quartz.SchedulerName))
             {
                 provider.GetRequiredService<RunningWork>().Add(store.DrainAsync);

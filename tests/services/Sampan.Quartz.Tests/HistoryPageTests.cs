@@ -18,6 +18,15 @@ public sealed class HistoryPageTests
     }
 
     [Fact]
+    public void Failures_do_not_displace_the_latest_success()
+    {
+        var page = HistoryPage.Empty.Add([Run("a", 0), Run("a", 1)])
+            .Add(Enumerable.Range(2, 50).Select(second => Run("a", second, "e")));
+
+        Assert.Equal("1", Assert.Single(page.Runs, run => run.HasSucceeded).Id);
+    }
+
+    [Fact]
     public void Jobs_that_run_once_do_not_enlarge_it()
     {
         var page = HistoryPage.Empty.Add(Enumerable.Range(0, 100).Select(second => Run($"job{second}", second, "e")));

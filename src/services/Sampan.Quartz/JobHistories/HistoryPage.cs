@@ -15,8 +15,8 @@ internal sealed record HistoryPage(int Format, IReadOnlyList<JobRun> Runs)
     /// <summary>A page without runs.</summary>
     public static HistoryPage Empty { get; } = new(CurrentFormat, []);
 
-    /// <summary>Returns the number of the page for a run.</summary>
-    public static byte NumberOf(JobRun run) => SHA256.HashData(Encoding.UTF8.GetBytes(run.Job))[0];
+    /// <summary>Returns the number of the page for the group and name of a job.</summary>
+    public static byte NumberOf(string job) => SHA256.HashData(Encoding.UTF8.GetBytes(job))[0];
 
     /// <summary>Reads a key. A missing or invalid page is empty.</summary>
     public static HistoryPage Read(EtcdKeyValue? key) => RecordReader.Read(
@@ -25,7 +25,7 @@ internal sealed record HistoryPage(int Format, IReadOnlyList<JobRun> Runs)
 
     /// <summary>
     /// Returns the page with more runs. The job with the most runs makes room, so a frequent job never displaces a rare
-    /// one. It keeps its latest error.
+    /// one. It keeps its latest error and its latest success.
     /// </summary>
     public HistoryPage Add(IEnumerable<JobRun> added)
     {
@@ -34,8 +34,9 @@ internal sealed record HistoryPage(int Format, IReadOnlyList<JobRun> Runs)
         while (runs.GroupBy(run => run.Job, StringComparer.Ordinal).MaxBy(job => job.Count()) is { } most
             && (runs.Count > RunsMax || most.Count() > RunsOfJobMax))
         {
-            var kept = most.Count() > 2 ? most.LastOrDefault(run => run.Error is not null) : null;
-            runs.Remove(most.First(run => run != kept));
+            var error = most.Count() > 2 ? most.LastOrDefault(run => run.Error is not null) : null;
+            var success = most.Count() > 3 ? most.LastOrDefault(run => run.HasSucceeded) : null;
+            runs.Remove(most.First(run => run != error && run != success));
         }
 
         return this with { Runs = runs };

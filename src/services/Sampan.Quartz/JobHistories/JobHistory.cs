@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Logging;
+using Quartz;
 using Sampan.Connections;
 using Sampan.JobStorage;
 
@@ -12,24 +13,45 @@ internal sealed class JobHistory(EtcdConnection connection, JobDatabase jobs, Ti
     // The runs of a frequent job share a write.
     private static readonly TimeSpan _pause = TimeSpan.FromSeconds(2);
 
+    private static readonly TimeSpan _readTimeout = TimeSpan.FromSeconds(2);
+
     private readonly Signal _added = new(time);
 
     // Guards the pages.
     private readonly Lock _gate = new();
     private readonly Dictionary<byte, HistoryPage> _unwritten = [];
+    private readonly Dictionary<string, HistoryPage> _read = new(StringComparer.Ordinal);
 
     private bool _hasFailed;
 
     /// <summary>Adds a run.</summary>
     public void Add(JobRun run)
     {
-        var number = HistoryPage.NumberOf(run);
+        var number = HistoryPage.NumberOf(run.Job);
         lock (_gate)
         {
             _unwritten[number] = _unwritten.GetValueOrDefault(number, HistoryPage.Empty).Add([run]);
         }
 
         _added.Set();
+    }
+
+    /// <summary>
+    /// Returns the runs of all instances, at least those of the given jobs. While the cluster does not answer, it
+    /// returns those that it has read before, so that an outage does not fail the health checks of all instances.
+    /// </summary>
+    public async Task<List<JobRun>> ReadAsync(IEnumerable<JobKey>? only, CancellationToken cancellation)
+    {
+        var ranges = only?.Select(job => HistoryPage.NumberOf($"{job.Group}.{job.Name}")).Distinct()
+            .Select(number => EtcdRange.Key(jobs.Paths.OfHistory(number))) ?? [EtcdRange.Prefix(jobs.Paths.History)];
+        var reading = Task.WhenAll(ranges.Select(range => RefreshAsync(range, cancellation)));
+        await reading.WaitAsync(_readTimeout, time, cancellation)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        cancellation.ThrowIfCancellationRequested();
+        lock (_gate)
+        {
+            return [.. _read.Values.SelectMany(page => page.Runs)];
+        }
     }
 
     /// <summary>Writes the added runs until it is canceled.</summary>
@@ -72,6 +94,19 @@ internal sealed class JobHistory(EtcdConnection connection, JobDatabase jobs, Ti
             if (exception.IsRetryable)
             {
                 _added.Set();
+            }
+        }
+    }
+
+    private async Task RefreshAsync(EtcdRange range, CancellationToken cancellation)
+    {
+        var found = await connection.ReadAsync(range, cancellation).ConfigureAwait(false);
+        foreach (var key in found.All.Values)
+        {
+            var page = HistoryPage.Read(key);
+            lock (_gate)
+            {
+                _read[key.Key] = page;
             }
         }
     }

@@ -46,6 +46,10 @@ internal sealed record JobRun
     [JsonIgnore]
     public string Job => $"{Group}.{Name}";
 
+    /// <summary>Whether it has succeeded.</summary>
+    [JsonIgnore]
+    public bool HasSucceeded => Outcome is "succeeded";
+
     /// <summary>Describes a run whose instance has failed.</summary>
     public static JobRun OfLost(StoredFiring firing) => new()
     {

@@ -35,7 +35,10 @@ internal sealed class JobPaths(string root, string scheduler)
         && part.EndsWith(HistorySuffix, StringComparison.Ordinal) ? Unescape(part[..^HistorySuffix.Length]) : null;
 
     /// <summary>The key of a page of the history.</summary>
-    public string OfHistory(byte page) => $"{Prefix[..^1]}{HistorySuffix}/{page:x2}";
+    public string OfHistory(byte page) => $"{History}{page:x2}";
+
+    /// <summary>The beginning of the keys of all pages of the history.</summary>
+    public string History => $"{Prefix[..^1]}{HistorySuffix}/";
 
     /// <summary>The key that records which name a service has chosen for its default scheduler.</summary>
     public string OfChoice => $"{Prefix[..^1]}{HistorySuffix}/default";

@@ -79,6 +79,9 @@ internal sealed partial class EtcdJobStore : IJobStore, IDisposable
     /// <inheritdoc/>
     public TimeSpan EstimatedTimeToReleaseAndAcquireTrigger => TimeSpan.FromMilliseconds(5);
 
+    /// <summary>The runs of all instances.</summary>
+    public JobHistory History => _history;
+
     /// <summary>Why jobs do not start on this node although its scheduler runs; null if all of them start.</summary>
     public string? Problem => _clock.Excess is { } excess
         ? $"The clock differs by {excess.TotalSeconds:0} s from those of the stores; with more than "
