@@ -12,8 +12,9 @@ public static class QuotaPartitions
     private const int NetworkBytes = 8;
 
     /// <summary>
-    /// Returns the ID of the authenticated user, or else the name. Call <c>UseAuthentication</c> before
-    /// <c>UseRateLimiter</c>, or all users share one limit.
+    /// Returns the ID of the authenticated user, or else the name. Call <c>UseAuthentication</c> and
+    /// <c>UseAuthorization</c> before <c>UseRateLimiter</c>, or users share one limit: only the second one
+    /// authenticates the users of other schemes than the default one.
     /// </summary>
     public static string? User(HttpContext request) =>
         request.User.FindFirstValue(ClaimTypes.NameIdentifier)
