@@ -22,6 +22,16 @@ public sealed class TelemetryExportTests : IDisposable
             () => receiver.Metrics.Contains(("a", "etcd_disk_wal_fsync_duration_seconds_bucket"))));
     }
 
+    [Fact]
+    public async Task The_variables_of_one_signal_export_only_that_signal()
+    {
+        await using var receiver = await OtlpReceiver.StartAsync();
+        using var server = Start(receiver.Address, "grpc", signal: "LOGS_");
+
+        await server.WhileRunningAsync(Poll.UntilAsync(() => !receiver.Logs.IsEmpty));
+        Assert.Empty(receiver.Metrics);
+    }
+
     [Theory]
     [InlineData("grpc")]
     [InlineData("http/protobuf")]
@@ -33,7 +43,7 @@ public sealed class TelemetryExportTests : IDisposable
             "refused", await server.LineAsync("the OTLP collector gets no metrics"), StringComparison.Ordinal);
     }
 
-    private ChildProcess Start(string collector, string protocol)
+    private ChildProcess Start(string collector, string protocol, string signal = "")
     {
         var ports = Ports.Take(2);
         string[] arguments =
@@ -45,8 +55,10 @@ public sealed class TelemetryExportTests : IDisposable
         {
             Environment =
             {
-                ["OTEL_EXPORTER_OTLP_ENDPOINT"] = collector,
-                ["OTEL_EXPORTER_OTLP_PROTOCOL"] = protocol,
+                [$"OTEL_EXPORTER_OTLP_{signal}ENDPOINT"] = collector,
+                ["OTEL_EXPORTER_OTLP_PROTOCOL"] = "http/protobuf",
+                [$"OTEL_EXPORTER_OTLP_{signal}PROTOCOL"] = protocol,
+                ["OTEL_BLRP_SCHEDULE_DELAY"] = "200",
                 ["OTEL_METRIC_EXPORT_INTERVAL"] = "200",
             },
         });

@@ -172,6 +172,31 @@ public sealed class TelemetryTests(SharedClusters clusters) : IClassFixture<Shar
         Assert.Equal(["named"], receiver.Spans.Select(span => span.Service).Distinct());
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task The_variables_of_a_signal_override_the_common_ones(bool hasCommonEndpoint)
+    {
+        await using var common = await OtlpReceiver.StartAsync();
+        await using var own = await OtlpReceiver.StartAsync();
+        await RunAsync(
+            common,
+            builder =>
+            {
+                builder.Configuration["OTEL_EXPORTER_OTLP_ENDPOINT"] = hasCommonEndpoint ? common.Address : null;
+                builder.Configuration["OTEL_EXPORTER_OTLP_PROTOCOL"] = "http/protobuf";
+                builder.Configuration["OTEL_EXPORTER_OTLP_TRACES_ENDPOINT"] = own.Address;
+                builder.Configuration["OTEL_EXPORTER_OTLP_TRACES_PROTOCOL"] = "grpc";
+                builder.Configuration["OTEL_EXPORTER_OTLP_METRICS_PROTOCOL"] = "grpc";
+                builder.Configuration["OTEL_EXPORTER_OTLP_LOGS_PROTOCOL"] = "grpc";
+            },
+            isBefore: false);
+
+        Assert.Contains(own.Spans, span => span.Name is "own");
+        Assert.Equal((0, 0, 0), (common.Spans.Count, own.Metrics.Count, own.Logs.Count));
+        Assert.Equal((hasCommonEndpoint, hasCommonEndpoint), (common.Metrics.Count > 0, common.Logs.Count > 0));
+    }
+
     [Fact]
     public async Task Without_an_endpoint_nothing_is_traced()
     {

@@ -36,18 +36,18 @@ internal sealed class DefaultExport(string service, IServiceCollection registere
     private bool _exportsTraces;
     private bool _exportsLogs;
 
-    /// <summary>Whether it exports. Each way to add an OTLP exporter to the services registers this factory.</summary>
-    public bool IsActive => !string.IsNullOrEmpty(_configuration["OTEL_EXPORTER_OTLP_ENDPOINT"])
-        && !registered.Any(one => one.ServiceType == typeof(IOptionsFactory<OtlpExporterOptions>));
-
     /// <summary>Whether a request gets a span. Load balancers check the health every few seconds.</summary>
     public static bool IsTraced(HttpContext context) =>
         !context.Request.Path.StartsWithSegments("/health", StringComparison.OrdinalIgnoreCase);
 
+    /// <summary>Whether it exports a signal. Each way to add an OTLP exporter registers this factory.</summary>
+    public bool Exports(string signal) => new OtlpVariables(_configuration, signal).HasEndpoint
+        && !registered.Any(one => one.ServiceType == typeof(IOptionsFactory<OtlpExporterOptions>));
+
     /// <summary>Adds the sources of traces.</summary>
     public void Configure(TracerProviderBuilder tracing)
     {
-        _exportsTraces = IsActive;
+        _exportsTraces = Exports(OtlpVariables.Traces);
         if (_exportsTraces)
         {
             tracing.ConfigureResource(Describe)
@@ -58,15 +58,15 @@ internal sealed class DefaultExport(string service, IServiceCollection registere
     /// <summary>Adds the meters and their exporter.</summary>
     public void Configure(MeterProviderBuilder metrics)
     {
-        if (!IsActive)
+        if (!Exports(OtlpVariables.Metrics))
         {
             return;
         }
 
-        var reading = Read<MetricReaderOptions>();
+        var reading = Read<MetricReaderOptions>(_configuration);
         var periods = reading.PeriodicExportingMetricReaderOptions;
         var reader = new PeriodicExportingMetricReader(
-            new OtlpMetricExporter(Read<OtlpExporterOptions>()),
+            new OtlpMetricExporter(OptionsOf(OtlpVariables.Metrics)),
             periods.ExportIntervalMilliseconds ?? 60_000,
             periods.ExportTimeoutMilliseconds ?? 30_000)
         {
@@ -81,7 +81,7 @@ internal sealed class DefaultExport(string service, IServiceCollection registere
     /// <summary>Names the instance in the log.</summary>
     public void Configure(LoggerProviderBuilder logging)
     {
-        _exportsLogs = IsActive;
+        _exportsLogs = Exports(OtlpVariables.Logs);
         if (_exportsLogs)
         {
             logging.ConfigureResource(Describe);
@@ -96,9 +96,9 @@ internal sealed class DefaultExport(string service, IServiceCollection registere
     {
         if (_exportsTraces)
         {
-            var batch = Read<BatchExportActivityProcessorOptions>();
+            var batch = Read<BatchExportActivityProcessorOptions>(_configuration);
             traces.AddProcessor(new BatchActivityExportProcessor(
-                new OtlpTraceExporter(Read<OtlpExporterOptions>()),
+                new OtlpTraceExporter(OptionsOf(OtlpVariables.Traces)),
                 batch.MaxQueueSize,
                 batch.ScheduledDelayMilliseconds,
                 batch.ExporterTimeoutMilliseconds,
@@ -111,9 +111,9 @@ internal sealed class DefaultExport(string service, IServiceCollection registere
     {
         if (_exportsLogs)
         {
-            var batch = Read<BatchExportLogRecordProcessorOptions>();
+            var batch = Read<BatchExportLogRecordProcessorOptions>(_configuration);
             logs.AddProcessor(new BatchLogRecordExportProcessor(
-                new OtlpLogExporter(Read<OtlpExporterOptions>()),
+                new OtlpLogExporter(OptionsOf(OtlpVariables.Logs)),
                 batch.MaxQueueSize,
                 batch.ScheduledDelayMilliseconds,
                 batch.ExporterTimeoutMilliseconds,
@@ -122,14 +122,24 @@ internal sealed class DefaultExport(string service, IServiceCollection registere
     }
 
     // Only these factories of OpenTelemetry read its variables from a configuration. No provider is created here.
-    private T Read<[DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicParameterlessConstructor)] T>()
+    private static T Read<
+        [DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicParameterlessConstructor)] T>(
+        IConfiguration configuration)
         where T : class
     {
-        var readers = new ServiceCollection().AddSingleton(_configuration);
+        var readers = new ServiceCollection().AddSingleton(configuration);
         new TelemetryExtensions.Builder(readers).WithTracing(tracing => tracing.AddOtlpExporter())
             .WithMetrics(metrics => metrics.AddOtlpExporter()).WithLogging();
         using var options = readers.BuildServiceProvider();
         return options.GetRequiredService<IOptions<T>>().Value;
+    }
+
+    private OtlpExporterOptions OptionsOf(string signal)
+    {
+        var variables = new OtlpVariables(_configuration, signal);
+        var options = Read<OtlpExporterOptions>(variables.Merge());
+        variables.AssignEndpoint(options);
+        return options;
     }
 
     // The providers exist before the web server listens, so only a configured port can be part of the name. Variables

@@ -39,7 +39,8 @@ internal static class TelemetryExtensions
         Complete<TracerProvider>(services, (export, traces) => export.AddExporter(traces));
         Complete<LoggerProvider>(services, (export, logs) => export.AddExporter(logs));
         services.AddOptions<OpenTelemetryLoggerOptions>()
-            .Configure<DefaultExport>((options, export) => options.IncludeFormattedMessage |= export.IsActive);
+            .Configure<DefaultExport>(
+                (options, export) => options.IncludeFormattedMessage |= export.Exports(OtlpVariables.Logs));
         return services.AddSingleton(provider => new DefaultExport(service, services, provider))
             .AddSingleton<IPostConfigureOptions<OtlpExporterOptions>>(ExportOf)
             .AddHostedService<TelemetryLifetime>();
@@ -60,7 +61,9 @@ internal static class TelemetryExtensions
             {
                 services.AddSingleton(
                     one.ServiceType,
-                    provider => ExportOf(provider).IsActive ? step : skip.ImplementationInstance ?? step);
+                    provider => ExportOf(provider).Exports(OtlpVariables.Traces)
+                        ? step
+                        : skip.ImplementationInstance ?? step);
             }
             else
             {
@@ -69,7 +72,8 @@ internal static class TelemetryExtensions
         }
 
         services.AddOptions<AspNetCoreTraceInstrumentationOptions>().PostConfigure<DefaultExport>(
-            (options, export) => options.Filter ??= export.IsActive ? DefaultExport.IsTraced : null);
+            (options, export) =>
+                options.Filter ??= export.Exports(OtlpVariables.Traces) ? DefaultExport.IsTraced : null);
     }
 
     // The exporter must follow the application's processors, which can remove secrets or drop items.

@@ -16,12 +16,8 @@ internal sealed class TelemetryLifetime(DefaultExport export, IServiceProvider s
     /// <inheritdoc/>
     public Task StartingAsync(CancellationToken cancellationToken)
     {
-        if (export.IsActive)
-        {
-            _traces = services.GetRequiredService<TracerProvider>();
-            _metrics = services.GetRequiredService<MeterProvider>();
-        }
-
+        _traces = export.Exports(OtlpVariables.Traces) ? services.GetRequiredService<TracerProvider>() : null;
+        _metrics = export.Exports(OtlpVariables.Metrics) ? services.GetRequiredService<MeterProvider>() : null;
         return Task.CompletedTask;
     }
 
