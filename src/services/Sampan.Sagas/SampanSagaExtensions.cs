@@ -11,6 +11,7 @@ using Sampan.Claims;
 using Sampan.Json;
 using Sampan.Orders;
 using Sampan.Records;
+using Sampan.Requests;
 using Sampan.Running;
 using Sampan.Steps;
 using Sampan.Tenants;

@@ -11,6 +11,9 @@ internal sealed class PaymentsClient(CallInvoker invoker)
         MethodType.Unary, "test.Payments", "Pay", Marshallers.StringMarshaller, Marshallers.StringMarshaller);
 
     /// <summary>Returns the port of the instance that has answered.</summary>
-    public async Task<string> PayAsync(CallOptions options = default) =>
-        await invoker.AsyncUnaryCall(_pay, host: null, options, "10");
+    public async Task<string> PayAsync(CallOptions options = default) => await Pay(options);
+
+    /// <summary>Begins that call.</summary>
+    public AsyncUnaryCall<string> Pay(CallOptions options = default) =>
+        invoker.AsyncUnaryCall(_pay, host: null, options, "10");
 }

@@ -23,6 +23,8 @@ public sealed class SavedRegistryTests(SharedClusters clusters) : IClassFixture<
         await Task.WhenAll(RegisterAsync(1), RegisterAsync(2), cluster.PutAsync("/sampan/disabled/saved/2", "{}"));
         await Task.WhenAll(
             RegisterAsync(4), cluster.PutAsync("/sampan/disabled/saved/weight/instance/4", """{"weight":0}"""));
+        await cluster.PutAsync("/sampan/services/off/1", """{"uris":{"http":"http://127.0.0.1:1"}}""");
+        await cluster.PutAsync("/sampan/disabled/off/1", "{}");
         await using var link = new Link(cluster.Addresses[0]);
         string[] settings =
         [
@@ -42,6 +44,8 @@ public sealed class SavedRegistryTests(SharedClusters clusters) : IClassFixture<
         link.Cut();
         await Task.WhenAll(cluster.DeleteAsync("/sampan/services/saved/1"), RegisterAsync(3));
         using var connection = new EtcdConnection(new() { Endpoints = [link.Address] });
+        var saved = new SavedRegistry(connection, $"{FilePath}.registry", NullLogger.Instance);
+        Assert.True(saved.Find("off", TimeSpan.Zero)?.IsDisabled(TimeSpan.Zero));
         var time = new EarlyTime();
         await using var registry = new ServiceRegistry(
             connection, new() { LastGoodFile = $"{FilePath}.registry" }, time, NullLogger.Instance);

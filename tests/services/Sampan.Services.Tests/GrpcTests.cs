@@ -4,6 +4,7 @@ using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.Extensions.DependencyInjection;
 using Sampan.Discovery.Tests;
+using Sampan.Selection;
 using Sampan.TestClusters;
 using Sampan.TestSupport;
 
@@ -50,6 +51,44 @@ public sealed class GrpcTests(SharedClusters clusters) : IClassFixture<SharedClu
 
         Assert.Equal((StatusCode.NotFound, $"{ports[0]}"), (error.StatusCode, error.Status.Detail));
         Assert.Equal([$"{ports[1]}"], response.Headers.GetValues("grpc-message"));
+    }
+
+    [Theory]
+    [InlineData("sampan:///broken")]
+    [InlineData("http://broken")]
+    public async Task A_call_that_breaks_after_its_headers_counts_as_a_failure(string address)
+    {
+        var cluster = (await clusters.GetAsync(ServerKind.Sampan)).Addresses[0].ToString();
+        var root = $"--SampanServices:Root=/{new Uri(address).Scheme}-broken";
+        var hasHeaders = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        await using var server = await ServiceProgram.StartAsync(
+            cluster,
+            "broken",
+            builder => builder.Services.Configure<KestrelServerOptions>(
+                kestrel => kestrel.ConfigureEndpointDefaults(endpoint => endpoint.Protocols = HttpProtocols.Http2)),
+            answer: async context =>
+            {
+                context.Response.ContentType = "application/grpc";
+                await context.Response.Body.FlushAsync();
+                await hasHeaders.Task;
+                context.Abort();
+            },
+            settings: root);
+        await using var caller = await ServiceProgram.StartAsync(
+            cluster,
+            "customer",
+            builder => builder.Services.AddGrpcClient<PaymentsClient>(grpc => grpc.Address = new(address))
+                .ConfigureChannel(channel => channel.Credentials = ChannelCredentials.Insecure),
+            settings: root);
+        await caller.UntilFoundAsync("broken", 1);
+
+        using var call = caller.Application.Services.GetRequiredService<PaymentsClient>().Pay();
+        await call.ResponseHeadersAsync;
+        hasHeaders.SetResult();
+        await Assert.ThrowsAsync<RpcException>(() => call.ResponseAsync);
+
+        var list = await caller.Application.Services.GetRequiredService<ServiceRegistry>().GetAsync("broken", default);
+        Assert.Equal(1, Assert.Single(list.TargetsOf(["http"], isGrpc: true)).Calls.FailuresInRow);
     }
 
     [Fact]

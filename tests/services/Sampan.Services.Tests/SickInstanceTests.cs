@@ -4,6 +4,7 @@ using System.Runtime.CompilerServices;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Http.Resilience;
 using Microsoft.Extensions.ServiceDiscovery;
+using Sampan.Requests;
 using Sampan.TestClusters;
 using Sampan.TestSupport.Clocks;
 
@@ -103,12 +104,12 @@ public sealed class SickInstanceTests(SharedClusters clusters) : IClassFixture<S
 
     // Sagas mark their calls like this.
     [Fact]
-    public async Task A_request_whose_sender_retries_it_reaches_only_one_instance()
+    public async Task A_GET_request_with_an_effect_reaches_only_one_instance()
     {
         await using var caller = await StartAsync();
         _answer = (_, _) => throw new HttpRequestException(HttpRequestError.ResponseEnded);
         using var request = new HttpRequestMessage(HttpMethod.Get, "/");
-        request.Options.Set(new HttpRequestOptionsKey<bool>("Sampan.OwnRetries"), value: true);
+        SendRecord.Ensure(request, hasEffect: true);
 
         await Assert.ThrowsAsync<HttpRequestException>(() => caller.ClientOf("pay").SendAsync(request));
 

@@ -32,6 +32,17 @@ internal static class BalancingRules
         _ => 5,
     };
 
+    /// <summary>
+    /// Judges a gRPC call that has ended without a status. A subscription normally ends like that, when its caller
+    /// cancels it between two messages. A call with a deadline is no subscription.
+    /// </summary>
+    public static Outcome OutcomeWithoutStatus(StreamEnd end, bool hasMessage, bool hasDeadline) => end switch
+    {
+        StreamEnd.Left => Outcome.Success,
+        StreamEnd.LeftWaiting when hasMessage && !hasDeadline => Outcome.Success,
+        _ => Outcome.Failure,
+    };
+
     /// <summary>Whether an instance fails so often that a comparison with its peers is worthwhile.</summary>
     public static bool FailsOften(int failuresInRow, int calls, int failures)
     {

@@ -40,7 +40,7 @@ internal sealed class ChannelBalancer(IChannelControlHelper controller, ILoggerF
         public override PickResult Pick(PickContext context)
         {
             var target = balancer.Choose();
-            context.Request?.Options.Set(Attempt.OfChannel, new Attempt(balancer, target) { EndsWithContent = true });
+            context.Request?.Options.Set(Attempt.OfChannel, new Attempt(balancer, target, isGrpc: true));
             return PickResult.ForSubchannel(connected[target]);
         }
     }

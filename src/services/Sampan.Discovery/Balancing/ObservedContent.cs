@@ -2,17 +2,17 @@ using System.Net;
 
 namespace Sampan.Balancing;
 
-/// <summary>The content of a response, which reports once that it was disposed.</summary>
+/// <summary>The content of a response, which reports how it is read.</summary>
 internal sealed class ObservedContent : HttpContent
 {
     private readonly HttpContent _content;
-    private Action? _ended;
+    private readonly StreamProgress _progress;
 
     /// <summary>Wraps a content.</summary>
-    public ObservedContent(HttpContent content, Action ended)
+    public ObservedContent(HttpContent content, StreamProgress progress)
     {
         _content = content;
-        _ended = ended;
+        _progress = progress;
         foreach (var header in content.Headers)
         {
             Headers.TryAddWithoutValidation(header.Key, header.Value);
@@ -20,11 +20,20 @@ internal sealed class ObservedContent : HttpContent
     }
 
     /// <inheritdoc/>
-    protected override Task<Stream> CreateContentReadStreamAsync() => _content.ReadAsStreamAsync();
+    protected override async Task<Stream> CreateContentReadStreamAsync() =>
+        new ObservedStream(await _content.ReadAsStreamAsync().ConfigureAwait(false), _progress);
 
     /// <inheritdoc/>
     protected override Task SerializeToStreamAsync(Stream stream, TransportContext? context) =>
-        _content.CopyToAsync(stream, context);
+        SerializeToStreamAsync(stream, context, CancellationToken.None);
+
+    /// <inheritdoc/>
+    protected override async Task SerializeToStreamAsync(
+        Stream stream, TransportContext? context, CancellationToken cancellationToken)
+    {
+        var body = await CreateContentReadStreamAsync().ConfigureAwait(false);
+        await body.CopyToAsync(stream, cancellationToken).ConfigureAwait(false);
+    }
 
     /// <inheritdoc/>
     protected override bool TryComputeLength(out long length)
@@ -38,8 +47,7 @@ internal sealed class ObservedContent : HttpContent
     {
         if (disposing)
         {
-            _ended?.Invoke();
-            _ended = null;
+            _progress.Leave();
             _content.Dispose();
         }
 

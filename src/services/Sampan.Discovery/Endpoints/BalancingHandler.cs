@@ -1,7 +1,7 @@
 using Microsoft.Extensions.ServiceDiscovery;
 using Microsoft.Extensions.ServiceDiscovery.Http;
 using Sampan.Balancing;
-using Sampan.Connections;
+using Sampan.Requests;
 
 namespace Sampan.Endpoints;
 
@@ -32,31 +32,55 @@ internal sealed class BalancingHandler : DelegatingHandler
     protected override async Task<HttpResponseMessage> SendAsync(
         HttpRequestMessage request, CancellationToken cancellationToken)
     {
-        Balancer? balancer = null;
-        if (request.RequestUri is { } uri && RegistryEndpointProviderFactory.CanBeService(uri.Host))
+        // A resilience handler outside this one reads the record, also for other hosts.
+        var record = SendRecord.Ensure(request);
+        var original = OriginalRequest.Of(request);
+        try
         {
-            var found = await _resolver.GetEndpointsAsync(uri.GetLeftPart(UriPartial.Authority), cancellationToken)
-                .ConfigureAwait(false);
-            balancer = found.Features.Get<ServiceRoutes>()?.For(request);
-        }
+            if (request.RequestUri is { } name && RegistryEndpointProviderFactory.CanBeService(name.Host))
+            {
+                var found = await _resolver.GetEndpointsAsync(name.GetLeftPart(UriPartial.Authority), cancellationToken)
+                    .ConfigureAwait(false);
+                var routes = found.Features.Get<ServiceRoutes>();
+                if (routes is { IsDisabled: true })
+                {
+                    record.Begin();
+                    record.End(SendResult.NotSent);
+                    throw new HttpRequestException(
+                        HttpRequestError.ConnectionError,
+                        $"All available instances of {routes.Service} are disabled or have the weight 0.");
+                }
 
-        if (balancer is null || request.RequestUri is not { } name)
-        {
+                if (routes?.For(request) is { } balancer)
+                {
+                    return await BalanceAsync(balancer, request, name, cancellationToken).ConfigureAwait(false);
+                }
+            }
+
             return await _standard.Value.SendAsync(request, cancellationToken).ConfigureAwait(false);
         }
+        finally
+        {
+            original.Restore(request);
+        }
+    }
 
+    private async Task<HttpResponseMessage> BalanceAsync(
+        Balancer balancer, HttpRequestMessage request, Uri name, CancellationToken cancellation)
+    {
+        var original = OriginalRequest.Of(request);
         var target = balancer.Choose();
         for (var attempts = 1; ; attempts++)
         {
+            var attempt = new Attempt(balancer, target, ServiceRoutes.IsGrpc(request));
             request.RequestUri = AddressOf(name, target.Calls);
             try
             {
-                return await new Attempt(balancer, target).SendAsync(_send, request, cancellationToken)
-                    .ConfigureAwait(false);
+                return await attempt.SendAsync(_send, request, cancellation).ConfigureAwait(false);
             }
-            catch (HttpRequestException exception) when (MayRetry(request, exception, attempts))
+            catch (HttpRequestException)
             {
-                if (balancer.ChooseOther(target) is not { } other)
+                if (!MayRetry(attempt.Record, original, attempts) || balancer.ChooseOther(target) is not { } other)
                 {
                     throw;
                 }
@@ -66,21 +90,18 @@ internal sealed class BalancingHandler : DelegatingHandler
             finally
             {
                 request.RequestUri = name;
+                original.Restore(request);
             }
         }
     }
 
-    // A saga takes a later error for proof that no attempt has arrived.
-    private static bool MayRetry(HttpRequestMessage request, HttpRequestException exception, int attempts)
+    // A content may not be readable twice, and another instance would answer with the same redirect.
+    private static bool MayRetry(SendRecord? record, OriginalRequest request, int attempts) => record?.Result switch
     {
-        if (Attempt.IsNotSent(exception))
-        {
-            return attempts < AttemptsMax;
-        }
-
-        return attempts == 1 && request.Content is null && SafeMethods.Contain(request.Method)
-            && !OwnRetries.AreUsedBy(request);
-    }
+        SendResult.NotSent => attempts < AttemptsMax,
+        SendResult.Unknown => record.MayRepeat && attempts == 1 && request.Content is null,
+        _ => false,
+    };
 
     // A client of Consul can register an instance without a port.
     private static Uri AddressOf(Uri name, InstanceCalls instance)

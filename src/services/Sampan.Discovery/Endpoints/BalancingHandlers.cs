@@ -3,12 +3,14 @@ using Microsoft.Extensions.Http;
 using Microsoft.Extensions.ServiceDiscovery;
 using Microsoft.Extensions.ServiceDiscovery.Http;
 using Sampan.Balancing;
+using Sampan.Requests;
 
 namespace Sampan.Endpoints;
 
 /// <summary>
 /// Puts a <see cref="BalancingHandler"/> wherever .NET would resolve names: in clients with <c>AddServiceDiscovery</c>,
-/// and in those that ask for a handler, as YARP does. Each client also gets a <see cref="CallObserver"/>.
+/// and in those that ask for a handler, as YARP does. Each client also gets a <see cref="CallObserver"/>
+/// and a <see cref="SendTracker"/>.
 /// </summary>
 internal sealed class BalancingHandlers : IServiceDiscoveryHttpMessageHandlerFactory, IHttpMessageHandlerBuilderFilter
 {
@@ -41,7 +43,7 @@ internal sealed class BalancingHandlers : IServiceDiscoveryHttpMessageHandlerFac
 
     /// <inheritdoc/>
     public HttpMessageHandler CreateHandler(HttpMessageHandler handler) =>
-        new BalancingHandler(_resolver, _standard) { InnerHandler = handler };
+        new BalancingHandler(_resolver, _standard) { InnerHandler = new SendTracker { InnerHandler = handler } };
 
     /// <inheritdoc/>
     public Action<HttpMessageHandlerBuilder> Configure(Action<HttpMessageHandlerBuilder> next) => builder =>
@@ -58,6 +60,7 @@ internal sealed class BalancingHandlers : IServiceDiscoveryHttpMessageHandlerFac
         }
 
         handlers.Add(new CallObserver());
+        handlers.Add(new SendTracker());
     };
 
     private static object Create(IServiceProvider provider, ServiceDescriptor service) =>

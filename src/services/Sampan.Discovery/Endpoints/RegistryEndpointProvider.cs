@@ -1,3 +1,4 @@
+using System.Net;
 using Microsoft.Extensions.Primitives;
 using Microsoft.Extensions.ServiceDiscovery;
 using Sampan.Selection;
@@ -22,6 +23,13 @@ internal sealed class RegistryEndpointProvider(ServiceRegistry registry, Service
             .ConfigureAwait(false);
         endpoints.AddChangeToken(new CancellationChangeToken(list.Replaced));
         endpoints.Features.Set(new ServiceRoutes(list, query.IncludedSchemes));
+        if (list.IsDisabled)
+        {
+            // Without an endpoint, the next provider would find the disabled instances in DNS. No host has this domain.
+            var nowhere = new DnsEndPoint($"{query.ServiceName}.disabled.invalid", port: 0);
+            endpoints.Endpoints.Add(ServiceEndpoint.Create(nowhere));
+        }
+
         foreach (var address in list.BestAddressesOf(query.IncludedSchemes))
         {
             endpoints.Endpoints.Add(ServiceEndpoint.Create(new UriEndPoint(address)));

@@ -16,6 +16,9 @@ internal sealed record InstanceList(
 {
     private static readonly string[] _allSchemes = [Uri.UriSchemeHttp, Uri.UriSchemeHttps];
 
+    /// <summary>Whether the list is empty because administrators have stopped the requests to its instances.</summary>
+    public bool IsDisabled { get; init; }
+
     /// <summary>The instances that get the requests while they work.</summary>
     public IEnumerable<KnownInstance> Selected =>
         Ranked.Where(one => one.Tier == Tier.Selected).Select(one => one.Instance);

@@ -18,6 +18,6 @@ internal sealed class RegistryCopy
     /// <summary>The beginning of the keys, if the copy has all services there; otherwise null.</summary>
     public string? CompletePrefix { get; init; }
 
-    /// <summary>The etcd keys and values of the instances that are not disabled, with their weights applied.</summary>
+    /// <summary>The etcd keys and values of the instances, with their weights applied: 0 for a disabled one.</summary>
     public required Dictionary<string, string> Records { get; init; }
 }

@@ -107,10 +107,12 @@ internal sealed class SavedRegistry
             foreach (var key in found.All.Values.Where(one => one.Value.Length <= RecordBytesMax))
             {
                 if (key.Key[_keys.Services.Length..].Split('/', 2) is [var service, var name]
-                    && (overrides.GetValueOrDefault(service) ?? new()) is var set && !set.Disabled.Contains(name)
                     && InstanceRecord.Parse(key.Value.Span).Record is { } record)
                 {
-                    records[key.Key] = (record with { Weight = set.WeightOf(name, record) }).ToJson();
+                    // Without its disabled instances, a service would look like a name for DNS.
+                    var set = overrides.GetValueOrDefault(service) ?? new();
+                    var weight = set.Disabled.Contains(name) ? 0 : set.WeightOf(name, record);
+                    records[key.Key] = (record with { Weight = weight }).ToJson();
                 }
             }
         }

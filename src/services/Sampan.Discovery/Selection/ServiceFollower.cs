@@ -219,7 +219,8 @@ internal sealed class ServiceFollower : IAsyncDisposable
     {
         var port = EndpointName is { } name && _table.IsPort(name) ? name : null;
         var ranked = Rank(zone: port is null ? EndpointName : null);
-        if (_hasRead.Task.IsCompleted && ranked.SequenceEqual(_current.Ranked)
+        var isDisabled = ranked.Count == 0 && _table.IsDisabled(_time.GetElapsedTime(0));
+        if (_hasRead.Task.IsCompleted && ranked.SequenceEqual(_current.Ranked) && isDisabled == _current.IsDisabled
             && string.Equals(port, _current.Port, StringComparison.Ordinal))
         {
             return;
@@ -229,7 +230,7 @@ internal sealed class ServiceFollower : IAsyncDisposable
         _replaced = new CancellationTokenSource();
         lock (_gate)
         {
-            _current = new InstanceList(ranked, port, _calls, _replaced.Token);
+            _current = new InstanceList(ranked, port, _calls, _replaced.Token) { IsDisabled = isDisabled };
         }
 
         if (ranked.Count == 0)

@@ -82,6 +82,10 @@ internal sealed class InstanceTable
     /// <summary>Returns the instances that a caller may use if the selected ones fail.</summary>
     public List<KnownInstance> Enabled(TimeSpan now) => InstanceSelection.Enabled(_known, now);
 
+    /// <summary>Whether no instance may get requests, and at least one is disabled or has the weight 0.</summary>
+    public bool IsDisabled(TimeSpan now) =>
+        _known.Exists(instance => instance.IsDisabled || instance.Weight == 0) && Enabled(now).Count == 0;
+
     /// <summary>Whether the name of an endpoint, as in <c>http://_admin.cart</c>, is a port and not a zone.</summary>
     public bool IsPort(string name) =>
         !_known.Exists(instance => string.Equals(instance.Record.Zone, name, StringComparison.OrdinalIgnoreCase))

@@ -1,5 +1,5 @@
-using Sampan.Connections;
 using Sampan.Plan;
+using Sampan.Requests;
 
 namespace Sampan.Steps;
 
@@ -34,8 +34,8 @@ internal static class HttpCall
         Func<HttpResponseMessage, CancellationToken, Task<CallOutcome>> read,
         CancellationToken stop)
     {
-        OwnRetries.Mark(request);
-        var contact = SendTracker.Observe(request);
+        // With DTM's protocol, a GET request has an effect too.
+        var record = SendRecord.Ensure(request, hasEffect: true);
         var calling = SendAsync(client, request, read, stop);
         await ((Task)calling).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         stop.ThrowIfCancellationRequested();
@@ -46,8 +46,8 @@ internal static class HttpCall
 
         // Handlers of the program throw exceptions of their own, such as that of an open circuit breaker.
         var reason = calling.Exception?.GetBaseException().Message ?? "no answer in time";
-        return new CallOutcome(
-            contact.IsPossible ? CallResult.Unknown : CallResult.Unreached, $"{AddressOf(request)}: {reason}");
+        var result = record.Result is null or SendResult.NotSent ? CallResult.Unreached : CallResult.Unknown;
+        return new CallOutcome(result, $"{AddressOf(request)}: {reason}");
     }
 
     /// <summary>The address of a request for messages: without user and query, which can contain secrets.</summary>

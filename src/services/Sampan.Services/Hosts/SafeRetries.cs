@@ -1,6 +1,6 @@
 using Microsoft.Extensions.Http.Resilience;
 using Polly;
-using Sampan.Endpoints;
+using Sampan.Requests;
 
 namespace Sampan.Hosts;
 
@@ -12,12 +12,6 @@ internal static class SafeRetries
     {
         var retries = options.Retry.ShouldHandle;
         options.Retry.ShouldHandle = async attempt => await retries(attempt).ConfigureAwait(false)
-            && (SafeMethods.Contain(attempt.Context.GetRequestMessage()?.Method)
-                || HadNoConnection(attempt.Outcome.Exception));
+            && attempt.Context.GetRequestMessage() is { } request && SendRecord.Ensure(request).MayRepeat;
     }
-
-    private static bool HadNoConnection(Exception? exception) => exception is HttpRequestException
-    {
-        HttpRequestError: HttpRequestError.ConnectionError or HttpRequestError.NameResolutionError,
-    };
 }
