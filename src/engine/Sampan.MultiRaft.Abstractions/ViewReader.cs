@@ -15,9 +15,14 @@ internal sealed class ViewReader(ICompletionQueue diskReads, ICompletionQueue co
     /// <summary>The number of views that may wait for the disk. Further ones are refused as busy.</summary>
     public const int WaitingMax = 16 * 1024;
 
-    // Guards the number of waiting views, and the fields of each wave. No other code is called while it is held.
+    // Guards the fields below, and those of each wave. No other code is called while it is held.
     private readonly Lock _gate = new();
+    private readonly Queue<Wave> _unstarted = new();
     private int _waiting;
+
+    // A read counts until its caller sees the answer. Otherwise the threads for disk reads could fill the memory with
+    // answers while the thread pool is busy.
+    private int _unseenReads;
 
     /// <summary>Returns what <see cref="ReadResult.WithoutView"/> returns, and throws what it throws.</summary>
     /// <remarks>
@@ -51,20 +56,43 @@ internal sealed class ViewReader(ICompletionQueue diskReads, ICompletionQueue co
 
     private async Task RunAsync(IReadOnlyList<Action> reads, CancellationToken cancellation)
     {
+        var wave = new Wave(this, reads, cancellation);
         lock (_gate)
         {
             _waiting = _waiting < WaitingMax ? _waiting + 1 : throw new RaftException(
                 RaftErrorCode.Busy, RequestOutcome.NotApplied, "too many reads are waiting for the disk of this store");
+            _unstarted.Enqueue(wave);
         }
 
-        var wave = new Wave { Left = reads.Count };
-        foreach (var read in reads)
-        {
-            diskReads.Enqueue(new DiskRead(this, wave, read, cancellation));
-        }
-
+        StartWaves(seenReads: 0);
         await wave.Task.ConfigureAwait(false);
         wave.Failure?.Throw();
+    }
+
+    private void StartWaves(int seenReads)
+    {
+        for (; TakeWave(seenReads) is { } wave; seenReads = 0)
+        {
+            foreach (var read in wave.Reads)
+            {
+                diskReads.Enqueue(new DiskRead(this, wave, read, wave.Cancellation));
+            }
+        }
+    }
+
+    private Wave? TakeWave(int seenReads)
+    {
+        lock (_gate)
+        {
+            _unseenReads -= seenReads;
+            if (_unseenReads >= ReadsAtOnce || !_unstarted.TryDequeue(out var wave))
+            {
+                return null;
+            }
+
+            _unseenReads += wave.Reads.Count;
+            return wave;
+        }
     }
 
     private void End(Wave wave, ExceptionDispatchInfo? failure)
@@ -85,13 +113,23 @@ internal sealed class ViewReader(ICompletionQueue diskReads, ICompletionQueue co
     }
 
     // The reads of one view that run at the same time.
-    private sealed class Wave : TaskCompletionSource, ICompletion
+    private sealed class Wave(ViewReader owner, IReadOnlyList<Action> reads, CancellationToken cancellation)
+        : TaskCompletionSource, ICompletion
     {
-        public int Left { get; set; }
+        public IReadOnlyList<Action> Reads { get; } = reads;
+
+        public CancellationToken Cancellation => cancellation;
+
+        public int Left { get; set; } = reads.Count;
 
         public ExceptionDispatchInfo? Failure { get; set; }
 
-        public void Complete() => SetResult();
+        public void Complete()
+        {
+            // The caller's code runs inside SetResult, and may block.
+            owner.StartWaves(Reads.Count);
+            SetResult();
+        }
     }
 
     private sealed class DiskRead(ViewReader owner, Wave wave, Action read, CancellationToken cancellation)

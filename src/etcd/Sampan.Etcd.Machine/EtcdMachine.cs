@@ -117,9 +117,8 @@ internal sealed class EtcdMachine : IStateMachine
             case EtcdQueryKind.Range or EtcdQueryKind.Txn when _state.IsRestored:
                 context.Return(EtcdResults.Error(EtcdError.Restored));
                 break;
-            case EtcdQueryKind.Range when RangeFields.TryRead(message, out var fields) && !fields.Key.IsEmpty:
-                _store.TryGet(fields.Key, out var found);
-                context.Return(_results.Range(found, fields, header));
+            case EtcdQueryKind.Range when ReadSmallKey(message, header) is { } small:
+                context.Return(small);
                 break;
             case EtcdQueryKind.Range when RequestParsers.TryParse(RequestParsers.Range, message, out var range):
                 ReadRange(context, range, header);
@@ -175,7 +174,7 @@ internal sealed class EtcdMachine : IStateMachine
         Alarms?.OnChange(_state.Alarms.Active);
     }
 
-    private byte[] Apply(in Command command, bool isWanted)
+    private ReadOnlyMemory<byte> Apply(in Command command, bool isWanted)
     {
         var kind = command.Payload.IsEmpty ? default : (EtcdCommandKind)command.Payload.Span[0];
         if (kind == EtcdCommandKind.ByCaller)
@@ -194,7 +193,7 @@ internal sealed class EtcdMachine : IStateMachine
             : Execute(command, isWanted);
     }
 
-    private byte[] Execute(in Command command, bool isWanted)
+    private ReadOnlyMemory<byte> Execute(in Command command, bool isWanted)
     {
         var message = command.Payload.IsEmpty ? default : command.Payload.Span[1..];
         var term = command.Position.Term;
@@ -247,14 +246,14 @@ internal sealed class EtcdMachine : IStateMachine
         }
     }
 
-    private byte[] ChangeUsers(ReadOnlyMemory<byte> change, ulong term)
+    private ReadOnlyMemory<byte> ChangeUsers(ReadOnlyMemory<byte> change, ulong term)
     {
         var state = _state.Auth;
         var error = AuthCommands.Execute(change, ref state);
         return ChangeUsers(error, state, term);
     }
 
-    private byte[] ChangeUsers(EtcdError error, AuthState state, ulong term)
+    private ReadOnlyMemory<byte> ChangeUsers(EtcdError error, AuthState state, ulong term)
     {
         if (state != _state.Auth)
         {
@@ -266,7 +265,7 @@ internal sealed class EtcdMachine : IStateMachine
         return Result(error, new AuthEnableResponse(), term);
     }
 
-    private byte[] Put(PutFields put, ulong term, bool isWanted)
+    private ReadOnlyMemory<byte> Put(PutFields put, ulong term, bool isWanted)
     {
         var error = RequestChecks.Check(put);
         error = error == EtcdError.None ? StoreChecks.Check(put, _store, _state.Leases) : error;
@@ -278,10 +277,17 @@ internal sealed class EtcdMachine : IStateMachine
         var transaction = _state.Begin();
         var previous = KvCommands.Put(put, transaction);
         var header = new HeaderValues(_state.Commit(transaction), term);
-        return isWanted ? _results.Put(put.Key, put.PrevKv ? previous : null, header) : [];
+        if (!isWanted)
+        {
+            return default;
+        }
+
+        return put.PrevKv && previous is { Value.Length: > SizedAnswer.EncodedBytesMax } large
+            ? _results.SizedPut(put.Key, large, header)
+            : _results.Put(put.Key, put.PrevKv ? previous : null, header);
     }
 
-    private byte[] Delete(DeleteRangeRequest delete, ulong term, bool isWanted)
+    private ReadOnlyMemory<byte> Delete(DeleteRangeRequest delete, ulong term, bool isWanted)
     {
         var error = RequestChecks.Check(delete);
         if (error != EtcdError.None)
@@ -292,10 +298,10 @@ internal sealed class EtcdMachine : IStateMachine
         var transaction = _state.Begin();
         var response = KvCommands.Delete(delete, transaction);
         _state.Commit(transaction);
-        return isWanted ? Result(EtcdError.None, response, term) : [];
+        return isWanted ? Result(EtcdError.None, response, term) : default;
     }
 
-    private byte[] Txn(TxnRequest txn, long keysMax, ulong term, bool isWanted)
+    private ReadOnlyMemory<byte> Txn(TxnRequest txn, long keysMax, ulong term, bool isWanted)
     {
         // The service checks the number of operations. The state machine must not, because members can have different
         // limits.
@@ -313,7 +319,7 @@ internal sealed class EtcdMachine : IStateMachine
         {
             run.Change(transaction);
             _state.Commit(transaction);
-            return [];
+            return default;
         }
 
         var response = run.Execute(transaction, transaction);
@@ -321,9 +327,21 @@ internal sealed class EtcdMachine : IStateMachine
         return Result(EtcdError.None, response, term);
     }
 
-    private byte[] Result(EtcdError error, IMessage response, ulong term) => error == EtcdError.None
-        ? _results.Response(response, new HeaderValues(_store.Revision, term))
+    private ReadOnlyMemory<byte> Result(EtcdError error, IMessage response, ulong term) => error == EtcdError.None
+        ? _results.SizedResponse(response, new HeaderValues(_store.Revision, term))
         : EtcdResults.Error(error);
+
+    // Answers the most frequent query without parsing it into an object. Returns null for all others.
+    private byte[]? ReadSmallKey(ReadOnlySpan<byte> message, HeaderValues header)
+    {
+        if (!RangeFields.TryRead(message, out var fields) || fields.Key.IsEmpty)
+        {
+            return null;
+        }
+
+        _store.TryGet(fields.Key, out var found);
+        return found?.Value.Length > SizedAnswer.EncodedBytesMax ? null : _results.Range(found, fields, header);
+    }
 
     private void ReadRange(ReadContext context, RangeRequest range, HeaderValues header)
     {
@@ -338,7 +356,7 @@ internal sealed class EtcdMachine : IStateMachine
         }
         else
         {
-            context.Return(RangeOf(range, _store, header).Write());
+            context.Return(RangeOf(range, _store, header));
         }
     }
 
@@ -358,7 +376,7 @@ internal sealed class EtcdMachine : IStateMachine
         }
         else
         {
-            context.Return(TxnOf(txn, _store, header).Write());
+            context.Return(TxnOf(txn, _store, header));
         }
     }
 
@@ -367,24 +385,24 @@ internal sealed class EtcdMachine : IStateMachine
     private void ReadHash(ReadContext context, long revision, HeaderValues header) =>
         context.Return(new DeferredAnswer(_store.Freeze(), view => HashOf(view, revision, header)));
 
-    private SizedAnswer RangeOf(RangeRequest range, IMvccReader reader, HeaderValues header)
+    private ReadOnlyMemory<byte> RangeOf(RangeRequest range, IMvccReader reader, HeaderValues header)
     {
         var error = RangeReads.Execute(range, reader, out var answer);
         return error == EtcdError.None
             ? _results.Range(answer, header)
-            : SizedAnswer.Of(EtcdResults.Error(error));
+            : EtcdResults.Error(error);
     }
 
-    private SizedAnswer TxnOf(TxnRequest txn, IMvccReader reader, HeaderValues header)
+    private ReadOnlyMemory<byte> TxnOf(TxnRequest txn, IMvccReader reader, HeaderValues header)
     {
         var run = new TxnRun(txn, _state.Leases);
         var error = run.Prepare(reader);
         return error == EtcdError.None
             ? _results.SizedResponse(run.Execute(reader, transaction: null), header)
-            : SizedAnswer.Of(EtcdResults.Error(error));
+            : EtcdResults.Error(error);
     }
 
-    private SizedAnswer HashOf(MvccView view, long revision, HeaderValues header)
+    private ReadOnlyMemory<byte> HashOf(MvccView view, long revision, HeaderValues header)
     {
         var status = view.HashKv(revision, out var hash);
         var response = new HashKVResponse
@@ -396,7 +414,7 @@ internal sealed class EtcdMachine : IStateMachine
         };
         return status == MvccStatus.Ok
             ? _results.SizedResponse(response, header)
-            : SizedAnswer.Of(EtcdResults.Error(RangeReads.ErrorOf(status)));
+            : EtcdResults.Error(RangeReads.ErrorOf(status));
     }
 
     private StatusResponse StatusOf(LogId applied) => new()

@@ -1,5 +1,6 @@
 using Sampan.Etcd.Machine;
 using Sampan.Grpc;
+using Sampan.Grpc.Responses;
 using Sampan.MultiRaft.Abstractions;
 
 namespace Sampan.Etcd;
@@ -115,9 +116,12 @@ internal static class EtcdErrors
         Error(GrpcStatusCode.Unknown, "\"leader\" field must be provided");
 
     /// <summary>Too many bytes of large responses have not been sent to their clients yet.</summary>
-    public static GrpcException TooManyAnswers => Error(
-        GrpcStatusCode.ResourceExhausted,
-        "sampan: too many bytes of large responses are being sent; read fewer keys at a time");
+    public static GrpcException TooManyAnswers =>
+        Error(GrpcStatusCode.ResourceExhausted, $"sampan: {ResponseLease.Refusal}");
+
+    /// <summary>The member is overloaded, and the request had no effect.</summary>
+    public static GrpcException TooManyRequests =>
+        Error(GrpcStatusCode.ResourceExhausted, "etcdserver: too many requests");
 
     /// <summary>Too many clients receive a snapshot at the same time.</summary>
     public static GrpcException TooManyBackups => Error(
@@ -180,6 +184,12 @@ internal static class EtcdErrors
         _ => Malformed,
     };
 
+    /// <summary>A response does not fit into the memory of this member.</summary>
+    public static GrpcException BeyondMemory(long sizeBytes, long bytesMax, bool isOfWrite) => Error(
+        GrpcStatusCode.ResourceExhausted,
+        $"sampan: {(isOfWrite ? "the write was applied, but its" : "the")} response has {sizeBytes} bytes, and the "
+        + $"memory of this member allows {bytesMax}; read fewer keys at a time");
+
     /// <summary>Converts an error of the group.</summary>
     public static GrpcException Of(RaftException exception)
     {
@@ -187,7 +197,7 @@ internal static class EtcdErrors
         {
             return exception.Code switch
             {
-                RaftErrorCode.Busy => Error(GrpcStatusCode.ResourceExhausted, "etcdserver: too many requests"),
+                RaftErrorCode.Busy => TooManyRequests,
                 RaftErrorCode.NoSpace => NoSpace,
                 RaftErrorCode.TooLarge => TooLarge,
                 RaftErrorCode.NotLeader => NotLeader,

@@ -7,6 +7,8 @@ using Sampan.Etcd.Machine.Users;
 using Sampan.Etcd.Maintenance;
 using Sampan.Etcd.Users;
 using Sampan.Grpc;
+using Sampan.Grpc.Responses;
+using Sampan.Grpc.Writes;
 using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Protocol.Etcd;
@@ -28,7 +30,7 @@ internal sealed class EtcdRequests
 
     private static readonly Action<object?> _cancel = state => (state as CancellationTokenSource)?.Cancel();
 
-    private readonly LargeAnswers _answers;
+    private readonly ViewReads _views = new();
     private readonly IGroupDirectory _groups;
     private readonly TimeProvider _time;
     private readonly GroupClient _client;
@@ -44,7 +46,6 @@ internal sealed class EtcdRequests
     {
         Options = options;
         Callers = callers;
-        _answers = new LargeAnswers(options);
         _groups = groups;
         _alarms = alarms;
         _time = time;
@@ -141,9 +142,9 @@ internal sealed class EtcdRequests
         }
     }
 
-    /// <summary>Proposes a command; returns the response's bytes.</summary>
+    /// <summary>Proposes a command; returns the response's bytes. A ticket ends before they wait for memory.</summary>
     public async ValueTask<ReadOnlyMemory<byte>> ProposeAsync(
-        EtcdCommandKind kind, ReadOnlyMemory<byte> message, GrpcCall call)
+        EtcdCommandKind kind, ReadOnlyMemory<byte> message, GrpcCall call, WriteTicket? ticket = null)
     {
         _alarms.Check(kind);
         Divert(isWrite: true);
@@ -154,14 +155,19 @@ internal sealed class EtcdRequests
         {
             var caller = Callers.Of(call);
             var applied = await _client.ProposeAsync(Wrap(command, caller), call.Cancellation).ConfigureAwait(false);
-            if (caller is null && EtcdCodec.Decode(applied.Result, out _) == EtcdError.UserNameEmpty)
+            if (caller is null && IsError(applied.Result, EtcdError.UserNameEmpty))
             {
                 // This store did not know yet that requests need a user.
                 applied = await _client.ProposeAsync(Wrap(command, Callers.Of(call)), call.Cancellation)
                     .ConfigureAwait(false);
             }
 
-            _answers.Count(applied.Result, call);
+            ticket?.Succeed();
+            if (applied.Result.Length > ResponseLease.SmallBytes)
+            {
+                await ReserveAsync(applied.Result.Length, ResponseKind.AppliedWrite, call).ConfigureAwait(false);
+            }
+
             return Response(applied.Result);
         }
         catch (GrpcException exception) when (exception.Code == GrpcStatusCode.PermissionDenied)
@@ -225,15 +231,14 @@ internal sealed class EtcdRequests
         try
         {
             var read = await _client.ReadAsync(query, consistency, call.Cancellation).ConfigureAwait(false);
-            if (caller is null && read is { View: null, Answer.IsEmpty: false }
-                && EtcdCodec.Decode(read.Answer, out _) == EtcdError.UserNameEmpty)
+            if (caller is null && IsError(read.Answer, EtcdError.UserNameEmpty))
             {
                 // This store did not know yet that requests need a user.
                 query = Callers.Of(call)?.Wrap((byte)EtcdQueryKind.ByCaller, query) ?? query;
                 read = await _client.ReadAsync(query, consistency, call.Cancellation).ConfigureAwait(false);
             }
 
-            if (read.View is null && EtcdCodec.Decode(read.Answer, out _) == EtcdError.Restored)
+            if (IsError(read.Answer, EtcdError.Restored))
             {
                 // Without a key, this command only makes the state machine raise its revision.
                 await _client.ProposeRepeatedlyAsync(EtcdCodec.Encode(EtcdCommandKind.TokenKey, []), call.Cancellation)
@@ -241,9 +246,17 @@ internal sealed class EtcdRequests
                 read = await _client.ReadAsync(query, consistency, call.Cancellation).ConfigureAwait(false);
             }
 
-            return Response(read.View is null && read.Answer.Length < LargeAnswers.LeastBytes
-                ? read.Answer
-                : await MakeAsync(read, query, consistency, call).ConfigureAwait(false));
+            if (read.View is DeferredAnswer view)
+            {
+                return Response(await ReadViewAsync(view, call).ConfigureAwait(false));
+            }
+
+            if (read.Answer.Length > ResponseLease.SmallBytes)
+            {
+                await ReserveAsync(read.Answer.Length, ResponseKind.Read, call).ConfigureAwait(false);
+            }
+
+            return Response(read.Answer);
         }
         catch (GrpcException exception) when (exception.Code == GrpcStatusCode.PermissionDenied)
         {
@@ -374,22 +387,49 @@ internal sealed class EtcdRequests
         }
     }
 
-    // Building a large response has its own timeout, because it may wait until other responses are sent.
-    private async ValueTask<ReadOnlyMemory<byte>> MakeAsync(
-        ReadResult read, byte[] query, ReadConsistency consistency, GrpcCall call)
+    // Reading a view has its own timeout, because it may wait for other such reads.
+    private async ValueTask<ReadOnlyMemory<byte>> ReadViewAsync(DeferredAnswer view, GrpcCall call)
     {
+        using var owned = view;
         using var limit = new CancellationTokenSource(Options.RequestTimeout, _time);
         using var ended = call.Cancellation.UnsafeRegister(_cancel, limit);
         try
         {
-            return await _answers.MakeAsync(
-                read, again => _client.ReadAsync(query, consistency, again), call, limit.Token).ConfigureAwait(false);
+            var result = await _views.ReadAsync(view, limit.Token).ConfigureAwait(false);
+            var sizeBytes = result.Length;
+            if (sizeBytes <= call.Response.SizeBytesMax && call.Response.TryReserve(sizeBytes, ResponseKind.Read))
+            {
+                return result;
+            }
+
+            // The result has an entry for each key, so only the view waits.
+            result = default;
+            await ReserveAsync(sizeBytes, ResponseKind.Read, call).ConfigureAwait(false);
+            return await _views.ReadAsync(view, call.Cancellation).ConfigureAwait(false);
         }
         catch (OperationCanceledException) when (!call.Cancellation.IsCancellationRequested)
         {
-            throw EtcdErrors.TimedOut;
+            throw EtcdErrors.TooManyAnswers;
         }
     }
+
+    // A large result is a SizedAnswer, which needs its memory only when its bytes are read.
+    private static async ValueTask ReserveAsync(int sizeBytes, ResponseKind kind, GrpcCall call)
+    {
+        if (sizeBytes > call.Response.SizeBytesMax)
+        {
+            throw EtcdErrors.BeyondMemory(sizeBytes, call.Response.SizeBytesMax, kind == ResponseKind.AppliedWrite);
+        }
+
+        if (!await call.Response.ReserveAsync(sizeBytes, kind, call.Cancellation).ConfigureAwait(false))
+        {
+            throw EtcdErrors.TooManyAnswers;
+        }
+    }
+
+    // An error is a single byte, so this does not encode a large result.
+    private static bool IsError(ReadOnlyMemory<byte> result, EtcdError error) =>
+        result.Length == 1 && EtcdCodec.Decode(result, out _) == error;
 
     private static byte[] Wrap(byte[] command, Caller? caller) =>
         caller is { } user ? user.Wrap((byte)EtcdCommandKind.ByCaller, command) : command;

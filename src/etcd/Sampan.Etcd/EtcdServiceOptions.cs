@@ -1,5 +1,7 @@
 using System.Security.Cryptography;
 using Sampan.Etcd.Users;
+using Sampan.Grpc;
+using Sampan.Grpc.Writes;
 using Sampan.Model;
 
 namespace Sampan.Etcd;
@@ -37,12 +39,12 @@ internal sealed record EtcdServiceOptions
     public Func<bool, string?> FindDiversion { get; init; } = _ => null;
 
     /// <summary>
-    /// Runs the removal of a member if all groups can do without it, or throws a <see cref="Grpc.GrpcException"/>.
+    /// Runs the removal of a member if all groups can do without it, or throws a <see cref="GrpcException"/>.
     /// </summary>
     public Func<ulong, Func<Task>, CancellationToken, Task> GuardRemovalAsync { get; init; } =
         (_, remove, _) => remove();
 
-    /// <summary>Runs before authentication is enabled. Throws a <see cref="Grpc.GrpcException"/> to refuse.</summary>
+    /// <summary>Runs before authentication is enabled. Throws a <see cref="GrpcException"/> to refuse.</summary>
     public Func<CancellationToken, Task> GuardUsersAsync { get; init; } = _ => Task.CompletedTask;
 
     /// <summary>The further groups that this store hosts, whose members follow those of etcd's group.</summary>
@@ -66,17 +68,9 @@ internal sealed record EtcdServiceOptions
     /// <summary>The quota: the bytes of data above which puts are refused.</summary>
     public long QuotaBytes { get; init; } = 2L * 1024 * 1024 * 1024;
 
-    /// <summary>
-    /// The maximum number of bytes of large responses that are built and not sent yet. A single larger response is
-    /// allowed while there is no other one.
-    /// </summary>
-    public long AnswerBytesMax { get; init; } = 1L << 30;
-
-    /// <summary>The same limit for one connection.</summary>
-    public long ConnectionAnswerBytesMax { get; init; } = 1L << 28;
-
-    /// <summary>The maximum number of large responses that are built at the same time. Each uses a processor.</summary>
-    public int LargeAnswersAtOnceMax { get; init; } = Math.Max(1, Environment.ProcessorCount / 2);
+    /// <summary>Limits the memory of the writes that wait at a gate, together with the member's other gates.</summary>
+    public ByteBudget WaitingWrites { get; init; } =
+        new() { TotalMax = WriteGate.WaitingBytesMax, ConnectionMax = WriteGate.WaitingBytesMax };
 
     /// <summary>
     /// The minimum time to live of a lease in seconds. Clients need it to find a new leader. etcd's is one and a half
@@ -111,10 +105,6 @@ internal sealed record EtcdServiceOptions
         Require(RequestBytesMax > 0, nameof(RequestBytesMax), $"{RequestBytesMax}", "above 0");
         Require(TxnOperationsMax > 0, nameof(TxnOperationsMax), $"{TxnOperationsMax}", "above 0");
         Require(TxnKeysMax > 0, nameof(TxnKeysMax), $"{TxnKeysMax}", "above 0");
-        Require(AnswerBytesMax > 0, nameof(AnswerBytesMax), $"{AnswerBytesMax}", "above 0");
-        Require(
-            ConnectionAnswerBytesMax > 0, nameof(ConnectionAnswerBytesMax), $"{ConnectionAnswerBytesMax}", "above 0");
-        Require(LargeAnswersAtOnceMax > 0, nameof(LargeAnswersAtOnceMax), $"{LargeAnswersAtOnceMax}", "above 0");
         Require(QuotaBytes > 0, nameof(QuotaBytes), $"{QuotaBytes}", "above 0");
         Require(LeaseTtlMin > 0, nameof(LeaseTtlMin), $"{LeaseTtlMin}", "above 0");
         Require(

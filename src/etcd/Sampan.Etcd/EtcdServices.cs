@@ -8,6 +8,7 @@ using Sampan.Etcd.Runtime.Locks;
 using Sampan.Etcd.Users;
 using Sampan.Etcd.Watches;
 using Sampan.Grpc;
+using Sampan.Grpc.Writes;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Protocol.Election;
 using Sampan.Protocol.Etcd;
@@ -43,7 +44,7 @@ internal static class EtcdServices
         var queues = new QueueCalls(requests, quota, new OwnerQueue(observers.Waits));
         return
         [
-            new KvService(requests, quota).Build(Find("KV")),
+            new KvService(requests, quota, new WriteGate(options.WaitingWrites, time)).Build(Find("KV")),
             new ClusterService(requests, audit).Build(Find("Cluster")),
             new MaintenanceService(requests, quota, observers.Alarms, time).Build(Find("Maintenance")),
             new WatchService(requests, observers.Watches, leader, time).Build(Find("Watch")),

@@ -53,12 +53,20 @@ internal sealed class GroupRequests(
     /// <summary>Returns the store to which this one forwards the requests for a group; 0 if it does not.</summary>
     public Func<GroupId, StoreId> FindMember { get; init; } = _ => default;
 
+    /// <summary>Opens a channel to a group through this store.</summary>
+    public IGroupChannel Open(GroupId group) => open(group);
+
     /// <summary>Proposes a command once.</summary>
-    public async Task<ProposeResponse> ProposeAsync(ProposeRequest request, CancellationToken cancellation)
+    public Task<ProposeResponse> ProposeAsync(ProposeRequest request, CancellationToken cancellation) =>
+        ProposeAsync(request, open, cancellation);
+
+    /// <summary>Proposes a command once, through a channel of the caller.</summary>
+    public async Task<ProposeResponse> ProposeAsync(
+        ProposeRequest request, Func<GroupId, IGroupChannel> channels, CancellationToken cancellation)
     {
         var group = new GroupId(request.Group);
         Check(group, request.Command, isCommand: true, isLocal: false);
-        var result = await open(group).ProposeAsync(request.Command.Memory, term: null, cancellation)
+        var result = await channels(group).ProposeAsync(request.Command.Memory, term: null, cancellation)
             .ConfigureAwait(false);
         return new ProposeResponse { Result = UnsafeByteOperations.UnsafeWrap(result) };
     }
@@ -72,11 +80,16 @@ internal sealed class GroupRequests(
     }
 
     /// <summary>Sends a query once.</summary>
-    public async Task<ReadResponse> ReadAsync(ReadRequest request, CancellationToken cancellation)
+    public Task<ReadResponse> ReadAsync(ReadRequest request, CancellationToken cancellation) =>
+        ReadAsync(request, open, cancellation);
+
+    /// <summary>Sends a query once, through a channel of the caller.</summary>
+    public async Task<ReadResponse> ReadAsync(
+        ReadRequest request, Func<GroupId, IGroupChannel> channels, CancellationToken cancellation)
     {
         var group = new GroupId(request.Group);
         Check(group, request.Query, isCommand: false, request.IsLocal);
-        var read = await open(group).ReadAsync(
+        var read = await channels(group).ReadAsync(
             request.Query.Memory,
             request.IsLocal ? ReadConsistency.Local : ReadConsistency.Linearizable,
             cancellation).ConfigureAwait(false);
@@ -91,11 +104,13 @@ internal sealed class GroupRequests(
     /// <summary>Executes all items at once, and sends the answers that are ready together.</summary>
     /// <param name="request">The items.</param>
     /// <param name="refuse">Returns why the caller may not make a request; null if it may.</param>
+    /// <param name="channels">Opens the channel for the item at a position.</param>
     /// <param name="send">Sends some answers. The flag says that they are the last ones.</param>
     /// <param name="cancellation">Ends the call.</param>
     public async Task BatchAsync(
         BatchRequest request,
         Func<BatchItem, string?> refuse,
+        Func<int, GroupId, IGroupChannel> channels,
         Func<BatchResponse, bool, Task> send,
         CancellationToken cancellation)
     {
@@ -108,7 +123,10 @@ internal sealed class GroupRequests(
         }
 
         List<Task<BatchAnswer>> waiting =
-            [.. request.Items.Select((item, position) => AnswerAsync(item, position, refuse(item), cancellation))];
+        [
+            .. request.Items.Select(
+                (item, position) => AnswerAsync(item, position, refuse(item), channels, cancellation)),
+        ];
         while (waiting.Count > 0)
         {
             await Task.WhenAny(waiting).ConfigureAwait(false);
@@ -278,7 +296,11 @@ internal sealed class GroupRequests(
         };
 
     private async Task<BatchAnswer> AnswerAsync(
-        BatchItem item, int position, string? refusal, CancellationToken cancellation)
+        BatchItem item,
+        int position,
+        string? refusal,
+        Func<int, GroupId, IGroupChannel> channels,
+        CancellationToken cancellation)
     {
         var (group, answer) = (new GroupId(item.Group), new BatchAnswer { Item = position, Store = store });
         try
@@ -292,15 +314,15 @@ internal sealed class GroupRequests(
             if (item.IsQuery)
             {
                 var consistency = item.IsLocal ? ReadConsistency.Local : ReadConsistency.Linearizable;
-                var read = await open(group).ReadAsync(item.Request.Memory, consistency, cancellation)
+                var read = await channels(position, group).ReadAsync(item.Request.Memory, consistency, cancellation)
                     .ConfigureAwait(false);
                 answer.Result = UnsafeByteOperations.UnsafeWrap(read.Answer);
                 (answer.AppliedTerm, answer.AppliedIndex) = (read.Applied.Term, read.Applied.Index);
             }
             else
             {
-                var result = await open(group).ProposeAsync(item.Request.Memory, term: null, cancellation)
-                    .ConfigureAwait(false);
+                var result = await channels(position, group)
+                    .ProposeAsync(item.Request.Memory, term: null, cancellation).ConfigureAwait(false);
                 answer.Result = UnsafeByteOperations.UnsafeWrap(result);
             }
         }

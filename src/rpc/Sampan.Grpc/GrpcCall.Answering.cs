@@ -2,6 +2,7 @@ using System.Buffers;
 using System.IO.Pipelines;
 using Google.Protobuf;
 using Microsoft.AspNetCore.Http;
+using Sampan.Grpc.Responses;
 using Sampan.Grpc.Wire;
 
 namespace Sampan.Grpc;
@@ -46,6 +47,9 @@ internal abstract partial class GrpcCall
     /// server would need memory for a second copy of the whole message.
     /// </summary>
     internal abstract ValueTask SendAsync(ReadOnlyMemory<byte> message);
+
+    /// <summary>Returns the memory that <see cref="WriteMessageAsync"/> needs for messages of this size.</summary>
+    internal abstract long CopiedBytesOf(long sizeBytes);
 
     /// <summary>Sends what was written.</summary>
     internal abstract ValueTask FlushAsync();
@@ -103,6 +107,21 @@ internal abstract partial class GrpcCall
         }
     }
 
+    /// <summary>
+    /// Waits until the client has accepted what was written, unless that is small. After the end of a call, the web
+    /// server would keep these bytes, and never report when they are sent.
+    /// </summary>
+    internal ValueTask DrainAsync()
+    {
+        if (_unflushedBytes <= ResponseLease.SmallBytes)
+        {
+            return ValueTask.CompletedTask;
+        }
+
+        _response?.Dispose();
+        return FlushBodyAsync();
+    }
+
     // Does not flush. So Kestrel sends headers, messages and trailers together when the request ends.
     internal void Complete()
     {
@@ -127,15 +146,14 @@ internal abstract partial class GrpcCall
     {
         _dispatcher.OpenCalls.End();
         _body?.Dispose();
-        foreach (var held in _held ?? [])
-        {
-            held.Dispose();
-        }
-
+        _response?.Dispose();
         _abort.Dispose();
         _stop.Dispose();
         _ending?.Dispose();
     }
+
+    /// <summary>Notes bytes that were written to the buffer of the connection.</summary>
+    private protected void NoteBuffered(long bytes) => _unflushedBytes += bytes;
 
     /// <summary>Ends the response after its last message.</summary>
     private protected abstract void End();
@@ -152,6 +170,7 @@ internal abstract partial class GrpcCall
         using var limit = new CancellationTokenSource(Options.SendTimeOf(sizeBytes), _dispatcher.Time);
         using var gone = Cancellation.UnsafeRegister(_cancel, limit);
         var writer = Writer;
+        Response.Send(sizeBytes + PieceBytes);
         try
         {
             while (writeNext(writer))
@@ -161,6 +180,8 @@ internal abstract partial class GrpcCall
                 {
                     throw new OperationCanceledException(DisconnectedText);
                 }
+
+                Response.NoteAccepted(PieceBytes);
             }
         }
         catch (OperationCanceledException) when (limit.IsCancellationRequested)
@@ -175,9 +196,11 @@ internal abstract partial class GrpcCall
     private protected async ValueTask FlushBodyAsync(ReadOnlyMemory<byte> more = default)
     {
         var token = Cancellation;
-        var result = more.IsEmpty
-            ? await Writer.FlushAsync(token).ConfigureAwait(false)
-            : await Writer.WriteAsync(more, token).ConfigureAwait(false);
+        var flush = more.IsEmpty ? Writer.FlushAsync(token) : Writer.WriteAsync(more, token);
+        using var unread = flush.IsCompleted ? null : OpenLease();
+        unread?.Send(_unflushedBytes + more.Length);
+        _unflushedBytes = 0;
+        var result = await flush.ConfigureAwait(false);
         if (result.IsCompleted)
         {
             token.ThrowIfCancellationRequested();

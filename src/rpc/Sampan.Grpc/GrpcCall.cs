@@ -2,8 +2,10 @@ using System.Buffers;
 using System.Diagnostics.CodeAnalysis;
 using System.IO.Pipelines;
 using Google.Protobuf;
+using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
+using Sampan.Grpc.Responses;
 using Sampan.Grpc.Serving;
 using Sampan.Grpc.Wire;
 
@@ -32,7 +34,8 @@ internal abstract partial class GrpcCall
     private CancellationTokenSource? _ending;
     private CancellationTokenRegistration _abort;
     private CancellationTokenRegistration _stop;
-    private List<IDisposable>? _held;
+    private ResponseLease? _response;
+    private long _unflushedBytes;
     private ByteLease? _body;
     private PipeWriter? _writer;
 
@@ -105,6 +108,12 @@ internal abstract partial class GrpcCall
     /// <summary>The ID of the connection, equal for all its calls.</summary>
     public string Connection => Http.Connection.Id ?? string.Empty;
 
+    /// <summary>
+    /// The reservation for the response. A handler reserves before it builds a large response. The call counts whatever
+    /// it sends, and ends the lease when the client has accepted the response or disconnected.
+    /// </summary>
+    public ResponseLease Response => _response ??= OpenLease();
+
     private protected HttpContext Http { get; }
 
     /// <summary>The body of the response. It stays the same, and a search for each message would take longer.</summary>
@@ -112,6 +121,8 @@ internal abstract partial class GrpcCall
 
     /// <summary>Canceled when the client has left or reset the call.</summary>
     private protected virtual CancellationToken ClientLeft => Http.RequestAborted;
+
+    private protected ResponseBudget Budget => _dispatcher.Responses;
 
     private protected CallCounts Counts => _handler.Counts;
 
@@ -138,11 +149,9 @@ internal abstract partial class GrpcCall
         return isFound;
     }
 
-    /// <summary>
-    /// Disposes an object when the call has ended and the client has received the response (except for the last 64 KiB)
-    /// or disconnected.
-    /// </summary>
-    public void DisposeAtEnd(IDisposable held) => (_held ??= []).Add(held);
+    /// <summary>Creates a further reservation, for a part of a stream. The caller disposes it.</summary>
+    public virtual ResponseLease OpenLease() =>
+        new(_dispatcher.Responses, Connection, Http.Features.Get<IConnectionLifetimeFeature>());
 
     /// <summary>Adds metadata to the headers of the response. Has no effect after a message was sent.</summary>
     /// <exception cref="ArgumentException">

@@ -2,6 +2,7 @@ using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
+using Sampan.Grpc.Responses;
 using Sampan.Grpc.Serving;
 
 namespace Sampan.Grpc;
@@ -20,6 +21,7 @@ internal static class GrpcEndpoints
     /// <param name="time">The clock for deadlines.</param>
     /// <param name="health">The status for grpc.health.v1. If it is null, all services are always serving.</param>
     /// <param name="gateway">The methods that can be called with JSON too. If it is null, there are none.</param>
+    /// <param name="responses">The budget of all responses. If it is null, it has the largest size.</param>
     /// <exception cref="ArgumentException">
     /// An option is invalid, a service occurs twice, or the gateway names a method that does not exist.
     /// </exception>
@@ -29,12 +31,16 @@ internal static class GrpcEndpoints
         GrpcServerOptions options,
         TimeProvider time,
         GrpcHealth? health = null,
-        JsonGateway? gateway = null)
+        JsonGateway? gateway = null,
+        ResponseBudget? responses = null)
     {
         var logger = app.ApplicationServices.GetRequiredService<ILoggerFactory>().CreateLogger("Sampan.Grpc");
         var stopping = app.ApplicationServices.GetRequiredService<IHostApplicationLifetime>().ApplicationStopping;
         var all = WithOwn(services, health ?? new GrpcHealth());
-        var dispatcher = new GrpcDispatcher(all, gateway, options, time, logger, stopping);
+        var dispatcher = new GrpcDispatcher(all, gateway, options, time, logger, stopping)
+        {
+            Responses = responses ?? new ResponseBudget(ResponseBudget.TotalBytesMax, time),
+        };
         app.Use(next => http => dispatcher.InvokeAsync(http, next));
     }
 

@@ -1,6 +1,7 @@
 using Google.Protobuf;
 using Google.Protobuf.Reflection;
 using Sampan.Grpc.Serving;
+using Sampan.Grpc.Writes;
 
 namespace Sampan.Grpc;
 
@@ -48,6 +49,16 @@ internal sealed class GrpcServiceBuilder
     public GrpcServiceBuilder LimitElements(string method, long max, Func<GrpcException> refusal)
     {
         _handlers[method].ElementLimit = (max, refusal);
+        return this;
+    }
+
+    /// <summary>
+    /// Lets added unary methods refuse the excess of an overload before a request is parsed, and without throwing an
+    /// exception. Each of these costs more than the rest of a refusal. The handlers still enter the gate.
+    /// </summary>
+    public GrpcServiceBuilder RefuseEarly(WriteGate gate, GrpcException refusal, params string[] methods)
+    {
+        Array.ForEach(methods, method => _handlers[method].Writes = (gate, refusal));
         return this;
     }
 

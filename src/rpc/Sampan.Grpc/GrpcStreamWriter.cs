@@ -46,6 +46,9 @@ internal sealed class GrpcStreamWriter<T>
         return _call.WriteMessageAsync(start, rest);
     }
 
+    /// <summary>Returns the memory that sending encoded messages of this size needs besides their parts.</summary>
+    public long CopiedBytesOf(long sizeBytes) => _call.CopiedBytesOf(sizeBytes);
+
     /// <summary>
     /// Sends the buffered messages, or only the response headers. Waits for the client's flow-control window.
     /// </summary>

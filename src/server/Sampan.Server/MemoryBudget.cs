@@ -1,6 +1,8 @@
 using Microsoft.Extensions.Logging;
 using Sampan.Etcd;
 using Sampan.Grpc;
+using Sampan.Grpc.Responses;
+using Sampan.Grpc.Writes;
 using Sampan.MultiRaft;
 
 namespace Sampan.Server;
@@ -8,7 +10,7 @@ namespace Sampan.Server;
 /// <summary>
 /// Divides the memory of the process. The store holds all data and its history in memory, and requests, responses and
 /// entries in progress need memory too. So the store must refuse puts before the memory is full. With 4 GiB or more,
-/// all limits have their usual values; with 8 GiB or more, the quota too.
+/// the limits of requests have their usual values; with 8 GiB or more, those of responses and the quota too.
 /// </summary>
 internal sealed record MemoryBudget
 {
@@ -79,15 +81,16 @@ internal sealed record MemoryBudget
         ConnectionBodyBytesMax = Fit(options.ConnectionBodyBytesMax, share: 8, options.ReceiveBytesMax),
     };
 
-    /// <summary>
-    /// Lowers the limits of responses if the process has little memory. A single response may still exceed the limit
-    /// while no other one is in progress.
-    /// </summary>
-    public EtcdServiceOptions Fit(EtcdServiceOptions options) => options with
+    /// <summary>Lowers the limit of waiting writes if the process has little memory.</summary>
+    public EtcdServiceOptions Fit(EtcdServiceOptions options)
     {
-        AnswerBytesMax = Fit(options.AnswerBytesMax, share: 4, least: 1),
-        ConnectionAnswerBytesMax = Fit(options.ConnectionAnswerBytesMax, share: 8, least: 1),
-    };
+        var bytes = Fit(WriteGate.WaitingBytesMax, share: 8, least: 1);
+        return options with { WaitingWrites = new ByteBudget { TotalMax = bytes, ConnectionMax = bytes } };
+    }
+
+    /// <summary>Creates the budget of all responses. The largest response can have all data of the quota.</summary>
+    public ResponseBudget CreateResponses(TimeProvider time) =>
+        new(Fit(ResponseBudget.TotalBytesMax, share: 8, least: 1), time) { ResponseBytesMax = TotalBytes / 3 };
 
     private long Fit(long limitBytes, int share, long least) =>
         Math.Min(limitBytes, Math.Max(least, TotalBytes / share));

@@ -295,7 +295,10 @@ internal sealed class StoreServer : IAsyncDisposable
     private IEnumerable<StoreJob> DeclareProcessJobs()
     {
         Invariant.Holds(_roundTrips is not null && _metrics is not null);
-        var memory = new MemoryWatch(Core.Memory, Memory, Member.Etcd.Observers.Memory, _time, _logger);
+        var memory = new MemoryWatch(Core.Memory, Memory, Member.Etcd.Observers.Memory, _time, _logger)
+        {
+            TakeResponseBytes = Core.Responses.TakePeakBytes,
+        };
         var idle = new IdleMemory(Memory, _options.ElectionTimeout);
         yield return StoreJob.Every(PeerRoundTrips.Interval, "measure round trips", _roundTrips.SampleAsync);
         yield return StoreJob.Every(MemoryWatch.Interval, "watch the memory", memory.CheckAsync);

@@ -81,6 +81,20 @@ public sealed class ViewReaderTests
     }
 
     [Fact]
+    public void A_busy_pool_collects_a_limited_number_of_answers()
+    {
+        Answer[] views = [.. Enumerable.Range(0, 50).Select(_ => new Answer(parts: 1))];
+        var reads = Array.ConvertAll(views, view => Begin(view));
+        _disk.Drain();
+        Assert.Equal(ViewReader.ReadsAtOnce, views.Sum(view => view.Reads));
+
+        _pool.Drain();
+        _disk.Drain();
+        _pool.Drain();
+        Assert.All(reads, read => Assert.True(read.IsCompletedSuccessfully));
+    }
+
+    [Fact]
     public void A_disk_that_hangs_collects_a_limited_number_of_views()
     {
         Assert.All(Enumerable.Range(0, ViewReader.WaitingMax), _ => Assert.False(Begin(new Answer(1)).IsCompleted));

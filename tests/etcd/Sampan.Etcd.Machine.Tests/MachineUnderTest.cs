@@ -82,7 +82,7 @@ internal sealed class MachineUnderTest(
 
         using (deferred)
         {
-            return deferred.Read().Write().ToArray();
+            return deferred.Read().ToArray();
         }
     }
 

@@ -131,7 +131,7 @@ internal sealed class LeaseCommands
         }
         else
         {
-            context.Return(WithKeys(response, keys, header).Write());
+            context.Return(WithKeys(response, keys, header));
         }
     }
 
@@ -147,11 +147,12 @@ internal sealed class LeaseCommands
         }));
     }
 
-    private SizedAnswer WithKeys(
+    private ReadOnlyMemory<byte> WithKeys(
         LeaseTimeToLiveResponse response, ReadOnlyMemory<byte>[] keys, HeaderValues header)
     {
-        response.Keys.AddRange(keys.Select(key => ByteString.CopyFrom(key.Span)));
-        return _results.SizedResponse(response, header);
+        var all = response.Clone();
+        all.Keys.AddRange(keys.Select(UnsafeByteOperations.UnsafeWrap));
+        return _results.SizedResponse(all, header);
     }
 
     // Unique as long as the log is. The time distinguishes it from an entry that a recovery of the cluster dropped.

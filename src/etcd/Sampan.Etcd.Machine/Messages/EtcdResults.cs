@@ -32,10 +32,10 @@ internal sealed class EtcdResults
     public byte[] Response(IMessage response, HeaderValues header) =>
         TryAddHeader(response, header) ? BytesOf(response) : Error(EtcdError.ResponseTooLarge);
 
-    /// <summary>Adds the header to a response. The returned object encodes it later.</summary>
-    public SizedAnswer SizedResponse(IMessage response, HeaderValues header) => TryAddHeader(response, header)
-        ? new SizedAnswer(1 + response.CalculateSize(), () => BytesOf(response))
-        : SizedAnswer.Of(Error(EtcdError.ResponseTooLarge));
+    /// <summary>Adds the header to a response, and returns it as a <see cref="SizedAnswer"/>.</summary>
+    public ReadOnlyMemory<byte> SizedResponse(IMessage response, HeaderValues header) => TryAddHeader(response, header)
+        ? SizedAnswer.Of(1 + response.CalculateSize(), () => BytesOf(response))
+        : Error(EtcdError.ResponseTooLarge);
 
     /// <summary>Encodes the response to a put.</summary>
     public byte[] Put(ReadOnlySpan<byte> key, in KeyVersion? previous, HeaderValues header)
@@ -54,6 +54,13 @@ internal sealed class EtcdResults
 
         Invariant.Holds(writer.IsFull);
         return result;
+    }
+
+    /// <summary>Returns the response to a put that asks for the previous value, which can be large.</summary>
+    public ReadOnlyMemory<byte> SizedPut(ReadOnlySpan<byte> key, in KeyVersion previous, HeaderValues header)
+    {
+        var pair = RangeReads.ToKeyValue(previous with { Key = key.ToArray() }, withValue: true);
+        return SizedResponse(new PutResponse { PrevKv = pair }, header);
     }
 
     /// <summary>Encodes the response to a range request for one key.</summary>
@@ -79,8 +86,8 @@ internal sealed class EtcdResults
         return result;
     }
 
-    /// <summary>Encodes the response to any range request.</summary>
-    public SizedAnswer Range(RangeAnswer answer, HeaderValues header)
+    /// <summary>Returns the response to any range request as a <see cref="SizedAnswer"/>.</summary>
+    public ReadOnlyMemory<byte> Range(RangeAnswer answer, HeaderValues header)
     {
         var headerBytes = HeaderBytes(header);
         var bytes = WireWriter.BlockBytes(headerBytes) + (answer.More ? 2 : 0)
@@ -91,8 +98,8 @@ internal sealed class EtcdResults
         }
 
         return bytes > ResponseBytesMax
-            ? SizedAnswer.Of(Error(EtcdError.ResponseTooLarge))
-            : new SizedAnswer(1 + bytes, () => BytesOf(answer, header, 1 + bytes));
+            ? Error(EtcdError.ResponseTooLarge)
+            : SizedAnswer.Of(1 + bytes, () => BytesOf(answer, header, 1 + bytes));
     }
 
     private bool TryAddHeader(IMessage response, HeaderValues header)

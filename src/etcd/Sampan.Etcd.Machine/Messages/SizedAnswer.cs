@@ -1,23 +1,54 @@
+using System.Buffers;
+
 namespace Sampan.Etcd.Machine.Messages;
 
 /// <summary>
-/// A result that is not encoded yet. Its size is known, so that the caller can first reserve memory for it.
+/// A result that is encoded when its bytes are first read. Until then, it only refers to the stored keys and values,
+/// which never change. Its length is known, so the receiver can first reserve memory for it. One thread at a time.
 /// </summary>
-internal sealed class SizedAnswer
+internal sealed class SizedAnswer : MemoryManager<byte>
 {
-    private readonly Func<byte[]> _write;
+    /// <summary>A result of up to this size is encoded at once, because its description is hardly smaller.</summary>
+    public const int EncodedBytesMax = 4096;
 
-    internal SizedAnswer(long sizeBytes, Func<byte[]> write)
+    private Func<byte[]>? _write;
+    private byte[] _bytes = [];
+
+    private SizedAnswer(Func<byte[]> write) => _write = write;
+
+    /// <summary>Returns a result of this size, which <see cref="EtcdCodec.Decode"/> decodes.</summary>
+    public static ReadOnlyMemory<byte> Of(long sizeBytes, Func<byte[]> write) =>
+        sizeBytes <= EncodedBytesMax ? write() : new SizedAnswer(write).CreateMemory((int)sizeBytes);
+
+    /// <inheritdoc/>
+    public override Span<byte> GetSpan() => Encode();
+
+    /// <inheritdoc/>
+    public override MemoryHandle Pin(int elementIndex = 0) => Encode().AsMemory(elementIndex).Pin();
+
+    /// <inheritdoc/>
+    public override void Unpin()
     {
-        SizeBytes = sizeBytes;
-        _write = write;
+        // The handle belongs to the array.
     }
 
-    /// <summary>The size of the encoded result.</summary>
-    public long SizeBytes { get; }
+    /// <inheritdoc/>
+    protected override bool TryGetArray(out ArraySegment<byte> segment)
+    {
+        segment = Encode();
+        return true;
+    }
 
-    /// <summary>Encodes the result. <see cref="EtcdCodec.Decode"/> decodes it.</summary>
-    public ReadOnlyMemory<byte> Write() => _write();
+    /// <inheritdoc/>
+    protected override void Dispose(bool disposing)
+    {
+        // The garbage collector owns the bytes.
+    }
 
-    internal static SizedAnswer Of(byte[] result) => new(result.Length, () => result);
+    private byte[] Encode()
+    {
+        _bytes = _write?.Invoke() ?? _bytes;
+        _write = null;
+        return _bytes;
+    }
 }

@@ -43,6 +43,7 @@ internal sealed class WatchStream
     private FoundEvents? _missed;
     private long _bytes;
     private long _nextId;
+    private CatchUpMemory _memory;
     private bool _isSearching;
     private bool _isClosed;
 
@@ -113,6 +114,13 @@ internal sealed class WatchStream
             _lastEvents = default;
         }
 
+        CatchUp();
+    }
+
+    /// <summary>Stops the watchers that are behind, or lets them continue.</summary>
+    public void SetMemory(CatchUpMemory memory)
+    {
+        _memory = memory;
         CatchUp();
     }
 
@@ -341,7 +349,8 @@ internal sealed class WatchStream
     // Continues with the watchers that are behind, as long as the client reads.
     private void CatchUp()
     {
-        while (!_isClosed && !_isSearching && HasCapacity && _behind.First is { } first)
+        var mayContinue = !_isClosed && _memory != CatchUpMemory.Missing;
+        while (mayContinue && !_isSearching && HasCapacity && _behind.First is { } first)
         {
             var watcher = first.Value;
             if (_missed is not null)
@@ -358,6 +367,11 @@ internal sealed class WatchStream
                 _isSearching = true;
                 _table.RequestSearch(this);
             }
+        }
+
+        if (!_isClosed && _memory == (_behind.Count > 0 ? CatchUpMemory.Missing : CatchUpMemory.Reserved))
+        {
+            _table.SetReady(this);
         }
 
         NotifyProgress();

@@ -102,7 +102,7 @@ internal sealed class HashComparison : IHashObserver
             EtcdQueryKind.HashKv, new HashKVRequest { Revision = revision }.ToByteArray());
         var read = await group.ReadAsync(request, ReadConsistency.Local, cancellation).ConfigureAwait(false);
         using var answer = (DeferredAnswer?)read.View;
-        if (answer is null || EtcdCodec.Decode(answer.Read().Write(), out var bytes) != EtcdError.None)
+        if (answer is null || EtcdCodec.Decode(answer.Read(), out var bytes) != EtcdError.None)
         {
             // The revision has been compacted meanwhile, or this store has not reached it yet.
             return null;

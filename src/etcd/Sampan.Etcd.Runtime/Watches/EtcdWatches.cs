@@ -128,16 +128,34 @@ internal sealed class EtcdWatches : IRevisionObserver
         }
     }
 
-    /// <summary>Takes the next responses of a stream, until they have this size.</summary>
-    internal void Take(WatchCall call, List<PendingResponse> into, long bytesMax)
+    /// <summary>The bytes of responses at which a stream stops encoding further ones.</summary>
+    internal long StreamBytesMax => _table.Options.StreamBytesMax;
+
+    /// <inheritdoc cref="WatchStream.SetMemory"/>
+    internal void SetMemory(WatchCall call, CatchUpMemory memory)
     {
         lock (_gate)
         {
+            call.Stream.SetMemory(memory);
+            WakeUp();
+        }
+    }
+
+    /// <summary>
+    /// Takes the next responses of a stream, until they have this size. Returns whether a watcher of it is behind.
+    /// </summary>
+    internal bool Take(WatchCall call, List<PendingResponse> into, long bytesMax)
+    {
+        bool isBehind;
+        lock (_gate)
+        {
             call.Stream.Take(into, bytesMax);
+            isBehind = call.Stream.BehindCount > 0;
             WakeUp();
         }
 
         call.Capacity.Set();
+        return isBehind;
     }
 
     /// <summary>Sends the periodic progress notifications of a stream.</summary>

@@ -5,6 +5,7 @@ using Sampan.Etcd.Machine.Messages;
 using Sampan.Etcd.Maintenance;
 using Sampan.Etcd.Users;
 using Sampan.Grpc;
+using Sampan.Grpc.Writes;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Protocol.Etcd;
 
@@ -17,12 +18,14 @@ internal sealed class KvService
 {
     private readonly EtcdRequests _requests;
     private readonly EtcdQuota _quota;
+    private readonly WriteGate _writes;
 
     /// <summary>Creates the service.</summary>
-    public KvService(EtcdRequests requests, EtcdQuota quota)
+    public KvService(EtcdRequests requests, EtcdQuota quota, WriteGate writes)
     {
         _requests = requests;
         _quota = quota;
+        _writes = writes;
     }
 
     /// <summary>Binds the methods.</summary>
@@ -36,6 +39,7 @@ internal sealed class KvService
             "Txn",
             RequestChecks.ElementsMaxOf(_requests.Options.TxnOperationsMax),
             () => EtcdErrors.Of(EtcdError.TooManyOperations))
+        .RefuseEarly(_writes, EtcdErrors.TooManyRequests, "Put", "DeleteRange", "Txn")
         .RawUnary("Compact", CompactAsync)
         .Build();
 
@@ -78,8 +82,8 @@ internal sealed class KvService
     private async ValueTask<ReadOnlyMemory<byte>> CompactAsync(ReadOnlyMemory<byte> bytes, GrpcCall call)
     {
         var request = EtcdRequests.Parse(RequestParsers.Compaction, bytes);
-        var response = await ProposeAsync(EtcdCommandKind.Compaction, bytes, costBytes: 0, call)
-            .ConfigureAwait(false);
+        _requests.CheckSize(bytes);
+        var response = await _requests.ProposeAsync(EtcdCommandKind.Compaction, bytes, call).ConfigureAwait(false);
         if (request.Physical)
         {
             await _requests.FinishCompactionAsync(call.Cancellation).ConfigureAwait(false);
@@ -92,12 +96,14 @@ internal sealed class KvService
         EtcdCommandKind kind, ReadOnlyMemory<byte> bytes, long costBytes, GrpcCall call)
     {
         _requests.CheckSize(bytes);
+        using var ticket = await _writes.EnterAsync(call.Connection, bytes.Length, call.Cancellation)
+            .ConfigureAwait(false) ?? throw EtcdErrors.TooManyRequests;
         if (costBytes > 0)
         {
             await _quota.CheckAsync(costBytes, call.Cancellation).ConfigureAwait(false);
         }
 
-        return await _requests.ProposeAsync(kind, bytes, call).ConfigureAwait(false);
+        return await _requests.ProposeAsync(kind, bytes, call, ticket).ConfigureAwait(false);
     }
 
     private static ReadConsistency ConsistencyOf(bool isSerializable) =>

@@ -60,9 +60,13 @@ internal sealed class CallRequests : IQueueRequests
     }
 
     /// <inheritdoc/>
-    public async ValueTask<RangeResponse> ReadAsync(RangeRequest range, ReadConsistency consistency) =>
-        EtcdRequests.Parse(
-            RangeResponse.Parser,
-            await _requests.ReadAsync(EtcdQueryKind.Range, range.ToByteArray(), consistency, _call)
-                .ConfigureAwait(false));
+    public async ValueTask<RangeResponse> ReadAsync(RangeRequest range, ReadConsistency consistency)
+    {
+        var bytes = await _requests.ReadAsync(EtcdQueryKind.Range, range.ToByteArray(), consistency, _call)
+            .ConfigureAwait(false);
+
+        // The call can wait for hours after this read.
+        _call.Response.Count(0);
+        return EtcdRequests.Parse(RangeResponse.Parser, bytes);
+    }
 }

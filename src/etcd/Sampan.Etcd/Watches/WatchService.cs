@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Google.Protobuf.Reflection;
 using Sampan.Etcd.Machine;
 using Sampan.Etcd.Machine.Keys;
@@ -5,6 +6,7 @@ using Sampan.Etcd.Machine.Users;
 using Sampan.Etcd.Machine.Watches;
 using Sampan.Etcd.Runtime.Watches;
 using Sampan.Grpc;
+using Sampan.Grpc.Responses;
 using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Protocol.Etcd;
@@ -54,11 +56,12 @@ internal sealed class WatchService
         var (watch, rights) = (_watches.Open(), new WatchRights(() => _requests.Callers.Users));
         try
         {
+            _watches.SetMemory(watch, CatchUpMemory.Missing);
             var receiving = ReceiveAsync(requests, watch, rights, call, ended.Token);
             List<Task> tasks =
             [
                 receiving,
-                SendAsync(responses, watch, rights, ended.Token),
+                SendAsync(responses, watch, rights, call.Response, ended.Token),
                 NotifyIdleAsync(watch, ended.Token),
             ];
             if (EtcdRequests.NeedsLeader(call))
@@ -135,37 +138,98 @@ internal sealed class WatchService
         $"rpc error: code = {refused.Code} desc = {refused.Message}";
 
     private async Task SendAsync(
-        GrpcStreamWriter<WatchResponse> responses, WatchCall watch, WatchRights rights, CancellationToken ended)
+        GrpcStreamWriter<WatchResponse> responses,
+        WatchCall watch,
+        WatchRights rights,
+        ResponseLease memory,
+        CancellationToken ended)
     {
         // The client waits for the headers, also if it has no watcher yet.
         await responses.FlushAsync().ConfigureAwait(false);
         var taken = new List<PendingResponse>();
         var start = new byte[WatchResponses.StartBytesMax];
+
+        // The queue of the stream, and the responses that were taken from it, each with one large event more.
+        var catchUpBytes = (2 * _watches.StreamBytesMax) + responses.CopiedBytesOf(_watches.StreamBytesMax);
+
+        // What the stream has sent since it reserved memory to catch up; null without that memory.
+        long? turnBytes = null;
         while (true)
         {
-            await watch.Responses.WaitAsync(ended).ConfigureAwait(false);
-            _watches.Take(watch, taken, TakenBytes);
-            while (taken.Count > 0)
+            var isBehind = _watches.Take(watch, taken, TakenBytes);
+            if (taken.Count > 0)
             {
-                rights.Check();
-                var identity = _requests.BareHeader;
-                identity.RaftTerm = _requests.Status?.Term ?? 0;
-                var buffered = 0L;
-                foreach (var response in taken)
+                var bytes = SizeOf(taken);
+                var reserves = turnBytes is null && bytes > ResponseLease.SmallBytes;
+                if (reserves)
                 {
-                    buffered += await SendAsync(responses, response, identity, start).ConfigureAwait(false);
-                    if (buffered >= BufferBytes)
-                    {
-                        await responses.FlushAsync().ConfigureAwait(false);
-                        buffered = 0;
-                    }
+                    await ReserveAsync(responses.CopiedBytesOf(bytes)).ConfigureAwait(false);
                 }
 
-                await responses.FlushAsync().ConfigureAwait(false);
+                rights.Check();
+                await SendAsync(responses, taken, start).ConfigureAwait(false);
                 taken.Clear();
-                _watches.Take(watch, taken, TakenBytes);
+                turnBytes += bytes;
+                if (reserves)
+                {
+                    memory.Count(0);
+                }
+                else if (turnBytes >= catchUpBytes)
+                {
+                    // Other streams get their turn when the queue is empty.
+                    _watches.SetMemory(watch, CatchUpMemory.Missing);
+                }
+            }
+            else if (turnBytes is not null && (!isBehind || turnBytes >= catchUpBytes))
+            {
+                _watches.SetMemory(watch, CatchUpMemory.Missing);
+                memory.Count(0);
+                turnBytes = null;
+            }
+            else if (turnBytes is null && isBehind)
+            {
+                await ReserveAsync(catchUpBytes).ConfigureAwait(false);
+                turnBytes = 0;
+                _watches.SetMemory(watch, CatchUpMemory.Reserved);
+            }
+            else
+            {
+                await watch.Responses.WaitAsync(ended).ConfigureAwait(false);
             }
         }
+
+        ValueTask<bool> ReserveAsync(long bytes) => memory.ReserveAsync(bytes, ResponseKind.Events, ended);
+    }
+
+    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder))]
+    private async ValueTask SendAsync(
+        GrpcStreamWriter<WatchResponse> responses, List<PendingResponse> taken, byte[] start)
+    {
+        var identity = _requests.BareHeader;
+        identity.RaftTerm = _requests.Status?.Term ?? 0;
+        var buffered = 0L;
+        foreach (var response in taken)
+        {
+            buffered += await SendAsync(responses, response, identity, start).ConfigureAwait(false);
+            if (buffered >= BufferBytes)
+            {
+                await responses.FlushAsync().ConfigureAwait(false);
+                buffered = 0;
+            }
+        }
+
+        await responses.FlushAsync().ConfigureAwait(false);
+    }
+
+    private static long SizeOf(List<PendingResponse> taken)
+    {
+        var bytes = 0L;
+        foreach (var response in taken)
+        {
+            bytes += WatchResponses.SizeOf(response.Events.Span);
+        }
+
+        return bytes;
     }
 
     // Sends a response, in several messages if necessary. Returns the number of bytes.

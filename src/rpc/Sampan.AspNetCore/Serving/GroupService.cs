@@ -50,8 +50,12 @@ internal sealed class GroupService(SampanStore store) : Groups.GroupsBase
             context,
             async ended =>
             {
-                await _requests.BatchAsync(request, _ => null, (part, _) => responseStream.WriteAsync(part), ended)
-                    .ConfigureAwait(false);
+                await _requests.BatchAsync(
+                    request,
+                    _ => null,
+                    (_, group) => _requests.Open(group),
+                    (part, _) => responseStream.WriteAsync(part),
+                    ended).ConfigureAwait(false);
                 return true;
             },
             failure => new FailedCall(failure));

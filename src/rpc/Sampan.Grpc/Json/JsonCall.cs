@@ -116,6 +116,7 @@ internal sealed class JsonCall : GrpcCall
         Http.Response.ContentLength = text.WrittenCount;
         Begin();
         Writer.Write(text.WrittenSpan);
+        NoteBuffered(text.WrittenCount);
     }
 
     /// <inheritdoc/>
@@ -141,6 +142,10 @@ internal sealed class JsonCall : GrpcCall
         Begin();
         return SendPartsAsync(message.Length, new JsonEncoder(_method.Output, message).WriteNext);
     }
+
+    // The message, and its line in a buffer that grows by doubling.
+    /// <inheritdoc/>
+    internal override long CopiedBytesOf(long sizeBytes) => 4 * sizeBytes;
 
     // The headers wait for the first message, because an error before it has its own status.
     /// <inheritdoc/>

@@ -57,6 +57,7 @@ internal sealed class FramedCall : GrpcCall
         Begin();
         var sizeBytes = message.CalculateSize();
         Counts.AddSent(sizeBytes);
+        NoteBuffered(sizeBytes);
         if (_isAnswerCompressed && sizeBytes >= Options.CompressFromBytes)
         {
             MessageFraming.WriteCompressed(Writer, message.ToByteArray());
@@ -72,6 +73,7 @@ internal sealed class FramedCall : GrpcCall
     {
         Begin();
         Counts.AddSent(message.Length);
+        NoteBuffered(message.Length);
         if (_isAnswerCompressed && message.Length >= Options.CompressFromBytes)
         {
             MessageFraming.WriteCompressed(Writer, message.Span);
@@ -103,6 +105,7 @@ internal sealed class FramedCall : GrpcCall
             }
 
             MessageFraming.WriteCompressed(Writer, message.WrittenSpan);
+            NoteBuffered(length);
             return ValueTask.CompletedTask;
         }
 
@@ -119,6 +122,7 @@ internal sealed class FramedCall : GrpcCall
             writer.Write(part);
         }
 
+        NoteBuffered(length);
         return ValueTask.CompletedTask;
     }
 
@@ -143,6 +147,10 @@ internal sealed class FramedCall : GrpcCall
             return true;
         });
     }
+
+    /// <inheritdoc/>
+    internal override long CopiedBytesOf(long sizeBytes) =>
+        _isRequestCompressed ? 2 * sizeBytes : Math.Min(sizeBytes, PieceBytes);
 
     /// <inheritdoc/>
     internal override ValueTask FlushAsync()
@@ -190,6 +198,7 @@ internal sealed class FramedCall : GrpcCall
                 var piece = rest[..Math.Min(rest.Length, PieceBytes - buffered)];
                 rest = rest[piece.Length..];
                 Writer.Write(piece.Span);
+                NoteBuffered(piece.Length);
                 buffered += piece.Length;
                 if (buffered == PieceBytes)
                 {

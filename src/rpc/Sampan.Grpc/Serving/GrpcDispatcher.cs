@@ -2,6 +2,7 @@ using System.Collections.Frozen;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Logging;
 using Sampan.Grpc.Json;
+using Sampan.Grpc.Responses;
 using Sampan.Grpc.Wire;
 
 namespace Sampan.Grpc.Serving;
@@ -47,6 +48,9 @@ internal sealed class GrpcDispatcher
 
     /// <summary>The limits for the bytes of requests.</summary>
     public ByteBudget Bodies { get; }
+
+    /// <summary>The limits for the bytes of responses.</summary>
+    public required ResponseBudget Responses { get; init; }
 
     public TimeProvider Time { get; }
 

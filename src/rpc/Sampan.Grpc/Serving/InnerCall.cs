@@ -3,6 +3,7 @@ using System.Diagnostics;
 using Google.Protobuf;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
+using Sampan.Grpc.Responses;
 using Sampan.Grpc.Wire;
 
 namespace Sampan.Grpc.Serving;
@@ -44,6 +45,10 @@ internal sealed class InnerCall : GrpcCall
         };
     }
 
+    // The outer call has a reservation too, so this call must not wait behind the other calls of that connection.
+    /// <inheritdoc/>
+    public override ResponseLease OpenLease() => new(Budget, $"{Connection}/inner", connection: null);
+
     /// <inheritdoc/>
     internal override ReadOnlySequence<byte> TakeOnly(in ReadOnlySequence<byte> body) => _request;
 
@@ -72,6 +77,9 @@ internal sealed class InnerCall : GrpcCall
         WriteMessage(message);
         return default;
     }
+
+    /// <inheritdoc/>
+    internal override long CopiedBytesOf(long sizeBytes) => throw new UnreachableException();
 
     /// <inheritdoc/>
     internal override ValueTask FlushAsync() => default;

@@ -2,6 +2,7 @@ using System.Buffers;
 using Google.Protobuf;
 using Google.Protobuf.Reflection;
 using Sampan.Grpc.Wire;
+using Sampan.Grpc.Writes;
 
 namespace Sampan.Grpc.Serving;
 
@@ -25,6 +26,9 @@ internal abstract class MethodHandler
     public CallerCheck Callers { get; set; } = GrpcServiceBuilder.Anyone;
 
     public (long Max, Func<GrpcException> Refusal) ElementLimit { get; set; }
+
+    /// <summary>The gate of the method's writes, and the answer if it refuses one.</summary>
+    public (WriteGate Gate, GrpcException Refusal)? Writes { get; set; }
 
     public MethodDescriptor Descriptor { get; }
 

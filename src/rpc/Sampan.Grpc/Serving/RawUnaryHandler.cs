@@ -19,12 +19,14 @@ internal sealed class RawUnaryHandler : SingleHandler<ReadOnlyMemory<byte>, Read
     protected override ReadOnlyMemory<byte> Decode(in ReadOnlySequence<byte> message) => Limit(message).ToArray();
 
     /// <inheritdoc/>
-    protected override bool TryGetLarge(ReadOnlyMemory<byte> response, out ReadOnlyMemory<byte> large)
+    protected override ValueTask SendAsync(GrpcCall call, ReadOnlyMemory<byte> response)
     {
-        large = response;
-        return response.Length > GrpcCall.PieceBytes;
-    }
+        if (response.Length > GrpcCall.PieceBytes)
+        {
+            return call.SendAsync(response);
+        }
 
-    /// <inheritdoc/>
-    protected override void Write(GrpcCall call, ReadOnlyMemory<byte> response) => call.WriteMessage(response);
+        call.WriteMessage(response);
+        return ValueTask.CompletedTask;
+    }
 }

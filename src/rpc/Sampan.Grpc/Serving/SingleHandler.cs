@@ -25,19 +25,21 @@ internal abstract class SingleHandler<TRequest, TResponse> : MethodHandler
             await call.CheckCallerAsync().ConfigureAwait(false);
 
             // A small body has usually arrived completely with its headers. Then nothing is awaited here.
-            var request = TryRead(call, out var result) && result.IsCompleted
-                ? TakeOnly(call, result.Buffer)
-                : await ReadAsync(call, result.Buffer).ConfigureAwait(false);
-            var response = await _handler(request, call).ConfigureAwait(false);
-            if (TryGetLarge(response, out var large))
+            var hasArrived = TryRead(call, out var result) && result.IsCompleted;
+            if (hasArrived && Writes is var (gate, refusal) && gate.Refuses(call.Connection))
             {
-                await call.SendAsync(large).ConfigureAwait(false);
-            }
-            else
-            {
-                Write(call, response);
+                call.Body.AdvanceTo(result.Buffer.End);
+                call.Fail(refusal);
+                return;
             }
 
+            var request = hasArrived
+                ? TakeOnly(call, result.Buffer)
+                : await ReadAsync(call, result.Buffer).ConfigureAwait(false);
+
+            // No variable keeps the response while its encoded bytes wait for the client.
+            await SendAsync(call, await _handler(request, call).ConfigureAwait(false)).ConfigureAwait(false);
+            await call.DrainAsync().ConfigureAwait(false);
             call.Complete();
         }
         catch (Exception error)
@@ -52,14 +54,8 @@ internal abstract class SingleHandler<TRequest, TResponse> : MethodHandler
 
     protected abstract TRequest Decode(in ReadOnlySequence<byte> message);
 
-    protected abstract void Write(GrpcCall call, TResponse response);
-
-    /// <summary>Gets the bytes of a large response, which is sent in parts.</summary>
-    protected virtual bool TryGetLarge(TResponse response, out ReadOnlyMemory<byte> large)
-    {
-        large = default;
-        return false;
-    }
+    /// <summary>Writes a small response to the buffer of the connection, and sends a large one in parts.</summary>
+    protected abstract ValueTask SendAsync(GrpcCall call, TResponse response);
 
     // The client can have reset the call before it reaches its handler.
     private static bool TryRead(GrpcCall call, out System.IO.Pipelines.ReadResult result)

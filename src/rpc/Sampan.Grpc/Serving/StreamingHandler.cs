@@ -33,6 +33,7 @@ internal sealed class StreamingHandler<TRequest, TResponse> : MethodHandler
             using var ending = call.Cancellation.UnsafeRegister(_stop, messages);
             var reader = new GrpcStreamReader<TRequest>(messages, this, call);
             await _handler(reader, new GrpcStreamWriter<TResponse>(call), call).ConfigureAwait(false);
+            await call.DrainAsync().ConfigureAwait(false);
             call.Complete();
         }
         catch (Exception error)

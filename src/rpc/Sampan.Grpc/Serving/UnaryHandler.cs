@@ -18,5 +18,14 @@ internal sealed class UnaryHandler<TRequest, TResponse> : SingleHandler<TRequest
     protected override TRequest Decode(in ReadOnlySequence<byte> message) => Parse<TRequest>(message);
 
     /// <inheritdoc/>
-    protected override void Write(GrpcCall call, TResponse response) => call.WriteMessage(response);
+    protected override ValueTask SendAsync(GrpcCall call, TResponse response)
+    {
+        if (response.CalculateSize() > GrpcCall.PieceBytes)
+        {
+            return call.SendAsync(response.ToByteArray());
+        }
+
+        call.WriteMessage(response);
+        return ValueTask.CompletedTask;
+    }
 }

@@ -77,17 +77,22 @@ internal static class ClientPort
             app.Use(next => http => page.InvokeAsync(http, next));
         }
 
+        app.UseGrpc(services, memory.Fit(calls), time, health, GatewayOf(member, page), member.Responses);
+        app.Run(answerHttp);
+        return app;
+    }
+
+    private static JsonGateway GatewayOf(MemberCore member, ClusterPage? page)
+    {
         var gateway = EtcdGateway.Build();
-        app.UseGrpc(services, memory.Fit(calls), time, health, gateway with
+        return gateway with
         {
-            Origins = options.Origins,
+            Origins = member.Options.Origins,
             Methods = new Dictionary<string, string>(
                 gateway.Methods.Concat(page is null ? [] : ConsoleService.Paths), StringComparer.Ordinal)
             {
                 ["/v3/groups/read"] = "sampan.v1.Groups/Read",
             },
-        });
-        app.Run(answerHttp);
-        return app;
+        };
     }
 }

@@ -3,6 +3,8 @@ using Sampan.Base;
 using Sampan.Etcd.Machine;
 using Sampan.Etcd.Machine.Users;
 using Sampan.Grpc;
+using Sampan.Grpc.Responses;
+using Sampan.Grpc.Writes;
 using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Queue.Hosting;
@@ -18,9 +20,15 @@ namespace Sampan.Server.KeyValues;
 /// The service <c>Groups</c> for the groups beside etcd's, which <c>SampanClient</c> and <c>sampan group</c> use.
 /// </summary>
 internal sealed class GroupService(
-    GroupRequests requests, KeyRights rights, UserSessions sessions, EtcdPart etcd, QueueStore queue)
+    GroupRequests requests,
+    KeyRights rights,
+    UserSessions sessions,
+    EtcdPart etcd,
+    QueueStore queue,
+    Func<WriteGate> createGate)
 {
-    private const int UnflushedBytesMax = 64 * 1024;
+    // Groups share their gates, because a client can name any ID. A slow group delays only those with the same gate.
+    private readonly WriteGate[] _gates = [.. Enumerable.Range(0, 64).Select(_ => createGate())];
 
     /// <summary>Builds the service.</summary>
     public GrpcServiceDefinition Build() => new GrpcServiceBuilder(
@@ -104,14 +112,15 @@ internal sealed class GroupService(
         return response;
     }
 
-    // The last answers leave in one packet with the end of the call. Large ones wait for the client's window.
+    // The last answers leave in one packet with the end of the call. The call then drains large ones.
     private static Task SendAsync(GrpcStreamWriter<BatchResponse> responses, BatchResponse response, bool isLast)
     {
         responses.Write(response);
-        return isLast && response.Answers.Sum(answer => answer.Result.Length) <= UnflushedBytesMax
-            ? Task.CompletedTask
-            : responses.FlushAsync().AsTask();
+        return isLast ? Task.CompletedTask : responses.FlushAsync().AsTask();
     }
+
+    private ClientChannel Open(GroupId group, ResponseLease response, string connection) =>
+        new(requests.Open(group), response, connection, _gates[group.Value % (ulong)_gates.Length]);
 
     private async Task<ProposeResponse> ProposeAsync(GroupId group, ProposeRequest request, GrpcCall call)
     {
@@ -119,7 +128,9 @@ internal sealed class GroupService(
         var cipher = await sessions.FindCipherAsync(user, call.Cancellation).ConfigureAwait(false);
         request.Command = cipher?.Decrypt(request.Group, request.Command) ?? request.Command;
         Receive(call, user, group, request.Command.Memory);
-        var response = await requests.ProposeAsync(request, call.Cancellation).ConfigureAwait(false);
+        var response = await requests
+            .ProposeAsync(request, id => Open(id, call.Response, call.Connection), call.Cancellation)
+            .ConfigureAwait(false);
         response.Result = KeyRights.Cut(user, request.Group, request.Command, response.Result);
         response.Result = cipher?.Encrypt(request.Group, response.Result) ?? response.Result;
         return response;
@@ -128,7 +139,9 @@ internal sealed class GroupService(
     private async Task<ReadResponse> ReadAsync(GroupId group, ReadRequest request, GrpcCall call)
     {
         var user = rights.Check(call, group, request.Query.Memory, isCommand: false);
-        var response = await requests.ReadAsync(request, call.Cancellation).ConfigureAwait(false);
+        var response = await requests
+            .ReadAsync(request, id => Open(id, call.Response, call.Connection), call.Cancellation)
+            .ConfigureAwait(false);
         response.Answer = KeyRights.Cut(user, request.Group, request.Query, response.Answer);
         return response;
     }
@@ -170,6 +183,7 @@ internal sealed class GroupService(
     {
         var request = await messages.ReadAsync().ConfigureAwait(false) ?? new BatchRequest();
         var user = KeyRights.LimitedUserOf(call);
+        var leases = new ResponseLease?[request.Items.Count];
         try
         {
             var commands = request.Items.Where(item => !item.IsQuery);
@@ -185,12 +199,24 @@ internal sealed class GroupService(
                 request,
                 item => rights.AuditDenial(
                     call, user, rights.ObjectionTo(user, new(item.Group), item.Request.Memory, !item.IsQuery)),
-                (response, isLast) => SendAsync(responses, Protect(response, request, user, cipher), isLast),
+                (item, group) => Open(group, leases[item] = call.OpenLease(), call.Connection),
+                async (response, isLast) =>
+                {
+                    await SendAsync(responses, Protect(response, request, user, cipher), isLast).ConfigureAwait(false);
+                    foreach (var answer in response.Answers)
+                    {
+                        leases[answer.Item]?.Dispose();
+                    }
+                },
                 call.Cancellation).ConfigureAwait(false);
         }
         catch (RaftException exception)
         {
             throw Convert(new FailedCall(exception), exception);
+        }
+        finally
+        {
+            Array.ForEach(leases, lease => lease?.Dispose());
         }
     }
 

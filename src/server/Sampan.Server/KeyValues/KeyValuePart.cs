@@ -2,6 +2,7 @@ using Sampan.Answers;
 using Sampan.Composition;
 using Sampan.GroupAccess;
 using Sampan.Grpc;
+using Sampan.Grpc.Writes;
 using Sampan.Health;
 using Sampan.Model;
 using Sampan.Placement;
@@ -75,9 +76,11 @@ internal sealed class KeyValuePart(MemberCore member, EtcdPart etcd, QueuePart m
         var keys = SampanKeyValueExtensions.KeyValues(host, etcd.Options.RequestTimeout);
         return
         [
-            new GroupService(requests, rights, new UserSessions(users, host), etcd, queue).Build(),
-            new KvService(new KeyValueRequests(keys), rights).Build(),
+            new GroupService(requests, rights, new UserSessions(users, host), etcd, queue, CreateGate).Build(),
+            new KvService(new KeyValueRequests(keys), rights, CreateGate()).Build(),
         ];
+
+        WriteGate CreateGate() => new(member.Services.WaitingWrites, member.Time);
     }
 
     /// <inheritdoc/>

@@ -1,6 +1,8 @@
+using Google.Protobuf;
 using Sampan.Answers;
 using Sampan.Base;
 using Sampan.Grpc;
+using Sampan.Grpc.Writes;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Regions;
 using Sampan.Wire;
@@ -8,19 +10,23 @@ using Sampan.Wire;
 namespace Sampan.Server.KeyValues;
 
 /// <summary>The service <c>Kv</c>, for programs in other languages than those of .NET.</summary>
-internal sealed class KvService(KeyValueRequests requests, KeyRights rights)
+internal sealed class KvService(KeyValueRequests requests, KeyRights rights, WriteGate writes)
 {
     /// <summary>Builds the service.</summary>
     public GrpcServiceDefinition Build() => new GrpcServiceBuilder(
             KvReflection.Descriptor.Services[0], rights.RequireUserAsync)
         .Unary<GetRequest, GetResponse>("Get", (request, call) => AnswerAsync(
-            call, [new(KeyRange.Of(request.Key.Span), IsWrite: false)], ended => requests.GetAsync(request, ended)))
+            call,
+            [new(KeyRange.Of(request.Key.Span), IsWrite: false)],
+            ended => ReadAsync(call, expectedBytes: 0, () => requests.GetAsync(request, ended))))
         .Unary<ScanRequest, ScanResponse>("Scan", (request, call) => AnswerAsync(
             call,
             [new(KeyValueRequests.RangeOf(request), IsWrite: false)],
-            ended => requests.ScanAsync(request, ended)))
+            ended => ReadAsync(
+                call, request.CountOnly ? 0 : RegionDemands.PageBytes, () => requests.ScanAsync(request, ended))))
         .Unary<WriteRequest, WriteResponse>("Write", (request, call) => AnswerAsync(
-            call, request.Operations.SelectMany(KeysOf), ended => requests.WriteAsync(request, ended)))
+            call, request.Operations.SelectMany(KeysOf), ended => WriteAsync(request, call, ended)))
+        .RefuseEarly(writes, Convert(ClientLimits.Refuse(WriteGate.Refusal)), "Write")
         .Build();
 
     private static IEnumerable<RequestedKeys> KeysOf(Operation operation)
@@ -37,6 +43,25 @@ internal sealed class KvService(KeyValueRequests requests, KeyRights rights)
         }
     }
 
+    private static Task<TResponse> ReadAsync<TResponse>(GrpcCall call, int expectedBytes, Func<Task<TResponse>> read)
+        where TResponse : class, IMessage =>
+        new ClientLimits(call.Response, call.Connection)
+            .ReadAsync(expectedBytes, read, static response => response.CalculateSize(), call.Cancellation);
+
+    private static GrpcException Convert(RaftException failure) =>
+        GroupService.Convert(new FailedCall(failure), failure);
+
+    private async Task<WriteResponse> WriteAsync(WriteRequest request, GrpcCall call, CancellationToken ended)
+    {
+        var limits = new ClientLimits(call.Response, call.Connection);
+        await limits.ExpectValuesAsync(request.Operations.Count(one => one.ReturnPrevious), ended)
+            .ConfigureAwait(false);
+        using var ticket = await limits.EnterAsync(writes, request.CalculateSize(), ended).ConfigureAwait(false);
+        var response = await requests.WriteAsync(request, ended).ConfigureAwait(false);
+        ticket.Succeed();
+        return response;
+    }
+
     private async ValueTask<TResponse> AnswerAsync<TResponse>(
         GrpcCall call, IEnumerable<RequestedKeys> keys, Func<CancellationToken, Task<TResponse>> answer)
     {
@@ -47,7 +72,7 @@ internal sealed class KvService(KeyValueRequests requests, KeyRights rights)
         }
         catch (RaftException exception)
         {
-            throw GroupService.Convert(new FailedCall(exception), exception);
+            throw Convert(exception);
         }
     }
 }

@@ -64,6 +64,7 @@ internal sealed class ConsoleService(MemberCore member, EtcdPart etcd, ConsoleVi
 
     private async ValueTask<ViewAnswer> AskAsync(ViewQuestion question, GrpcCall call)
     {
+        await PageMemory.ReserveAsync(call).ConfigureAwait(false);
         using var limit = new CancellationTokenSource(_timeLimit, member.Time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(limit.Token, call.Cancellation);
         try

@@ -119,6 +119,7 @@ internal sealed class QueueService(QueueStore queue, GrpcUsers users, Func<Cance
 
     private async Task<FindResponse> FindAsync(FindRequest request, GrpcCall call)
     {
+        await PageMemory.ReserveAsync(call).ConfigureAwait(false);
         Require(call, rights => rights.MayReceive(request.Topic));
         var (regions, now) = (new QueueRegions(queue, call.Cancellation), queue.Time.GetUtcNow());
         var search = new MessageSearch(regions, await ReadTopicAsync(request.Topic, call).ConfigureAwait(false))

@@ -4,6 +4,7 @@ using Sampan.Etcd;
 using Sampan.Etcd.Machine;
 using Sampan.GroupAccess;
 using Sampan.Grpc;
+using Sampan.Grpc.Responses;
 using Sampan.Health;
 using Sampan.Io;
 using Sampan.Model;
@@ -35,6 +36,7 @@ internal sealed class MemberCore
         Logger = Logs.CreateLogger("sampan");
         Text = new OperatorText(options.Members);
         Resources = new MemberResources(options.Name);
+        Responses = Memory.CreateResponses(Time);
 
         _declared = new SampanGroups { ReadHoldAsync = ReadHoldAsync };
         var settings = StoreSettings.Of(options, machine);
@@ -72,6 +74,9 @@ internal sealed class MemberCore
 
     /// <summary>The limits of requests.</summary>
     public EtcdServiceOptions Services { get; }
+
+    /// <summary>The memory of the responses to all clients, except those of the queue.</summary>
+    public ResponseBudget Responses { get; }
 
     /// <summary>The disk.</summary>
     public IFileSystem Files { get; }

@@ -24,6 +24,9 @@ internal sealed class MemoryWatch
     private readonly MemoryAlarm _alarm;
     private readonly TimeProvider _time;
     private readonly ILogger _logger;
+
+    // The size of the responses at each check of the last two collection intervals.
+    private readonly Queue<long> _responseBytes = new();
     private long? _collectedAt;
 
     /// <summary>Creates a watch that sets this alarm.</summary>
@@ -37,6 +40,9 @@ internal sealed class MemoryWatch
         _logger = logger;
     }
 
+    /// <summary>Returns the largest total size that responses have had since the previous call.</summary>
+    public Func<long> TakeResponseBytes { get; init; } = () => 0;
+
     /// <summary>Reads the memory and sets the alarm. One caller at a time.</summary>
     public Task CheckAsync(CancellationToken stopping)
     {
@@ -48,7 +54,7 @@ internal sealed class MemoryWatch
         }
 
         // The collector reports a collection late if no other one follows.
-        var bytes = Math.Min(_memory.KeptBytes, _memory.AllocatedBytes);
+        var bytes = Math.Min(_memory.KeptBytes, _memory.AllocatedBytes) - CountResponses();
 
         // The alarm ends at a lower limit, so that a store at the limit does not change with each put.
         var (wasShort, limit) = (_alarm.IsActive, _budget.UsedBytesMax);
@@ -65,5 +71,18 @@ internal sealed class MemoryWatch
         }
 
         return Task.CompletedTask;
+    }
+
+    // Responses have their own budget, and readers must not stop the writes of others. A collection finds the responses
+    // of its time, and keeps those that are built while it runs. So they count twice.
+    private long CountResponses()
+    {
+        _responseBytes.Enqueue(TakeResponseBytes());
+        if (_responseBytes.Count > 2 * CollectionInterval / Interval)
+        {
+            _responseBytes.Dequeue();
+        }
+
+        return 2 * _responseBytes.Max();
     }
 }

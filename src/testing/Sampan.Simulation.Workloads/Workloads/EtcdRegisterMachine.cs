@@ -137,7 +137,7 @@ internal sealed class EtcdRegisterMachine : ISimulatedMachine
         {
             using (held.Answer)
             {
-                Check(held.Request, held.Revision, held.Answer.Read().Write());
+                Check(held.Request, held.Revision, held.Answer.Read());
             }
         }
 
@@ -257,7 +257,7 @@ internal sealed class EtcdRegisterMachine : ISimulatedMachine
         _read.Begin(applied);
         _machine.Read(_read, EtcdCodec.Encode(kind, query.ToByteArray()));
         using var view = _read.View;
-        var answer = view is DeferredAnswer deferred ? deferred.Read().Write() : _read.Answer;
+        var answer = view is DeferredAnswer deferred ? deferred.Read() : _read.Answer;
         var error = EtcdCodec.Decode(answer, out var bytes);
         Invariant.Holds(error == EtcdError.None);
         return parser.ParseFrom(bytes.Span);

@@ -82,7 +82,7 @@ internal sealed class LeasedMachine : IStateMachine, ILeaseClock
         _read.Begin(context.Applied);
         _machine.Read(_read, query);
         using var view = _read.View;
-        context.Return(view is DeferredAnswer deferred ? deferred.Read().Write() : _read.Answer);
+        context.Return(view is DeferredAnswer deferred ? deferred.Read() : _read.Answer);
     }
 
     /// <inheritdoc/>

@@ -111,7 +111,7 @@ public sealed class AutoCompactionTests
         var read = await _group.ReadAsync(
             EtcdCodec.Encode(EtcdQueryKind.HashKv, []), ReadConsistency.Local, CancellationToken.None);
         using var answer = Assert.IsType<DeferredAnswer>(read.View);
-        EtcdCodec.Decode(answer.Read().Write(), out var bytes);
+        EtcdCodec.Decode(answer.Read(), out var bytes);
         return HashKVResponse.Parser.ParseFrom(bytes.Span).CompactRevision;
     }
 }

@@ -143,7 +143,7 @@ public sealed class HashComparisonTests
             MultiRaft.Abstractions.ReadConsistency.Local,
             CancellationToken.None);
         using var answer = Assert.IsType<DeferredAnswer>(read.View);
-        EtcdCodec.Decode(answer.Read().Write(), out var bytes);
+        EtcdCodec.Decode(answer.Read(), out var bytes);
         var response = HashKVResponse.Parser.ParseFrom(bytes.Span);
         return (response.Hash, response.CompactRevision);
     }

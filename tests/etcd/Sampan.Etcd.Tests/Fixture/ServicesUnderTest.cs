@@ -15,6 +15,7 @@ using Sampan.Etcd.Runtime.Tests.Fixture;
 using Sampan.Etcd.Runtime.Watches;
 using Sampan.Etcd.Users;
 using Sampan.Grpc;
+using Sampan.Grpc.Responses;
 using Sampan.Testing;
 
 namespace Sampan.Etcd.Tests.Fixture;
@@ -32,7 +33,8 @@ internal sealed class ServicesUnderTest
     private readonly TaskCompletionSource _isUnread = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     /// <summary>Creates services with these options.</summary>
-    public ServicesUnderTest(Func<EtcdServiceOptions, EtcdServiceOptions>? change = null)
+    public ServicesUnderTest(
+        Func<EtcdServiceOptions, EtcdServiceOptions>? change = null, long responseBytes = ResponseBudget.TotalBytesMax)
     {
         var options = new EtcdServiceOptions
         {
@@ -56,7 +58,8 @@ internal sealed class ServicesUnderTest
             EtcdServices.Build(
                 change?.Invoke(options) ?? options, Groups, observers, new(NullLogger.Instance, Time), Time),
             new GrpcServerOptions { ReceiveBytesMax = 4 * 1024 * 1024 },
-            Time);
+            Time,
+            responses: new ResponseBudget(responseBytes, Time) { ResponseBytesMax = responseBytes });
         _pipeline = app.Build();
     }
 

@@ -9,6 +9,7 @@ using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
+using Sampan.Grpc.Responses;
 using Sampan.Grpc.Tests.Protos;
 
 namespace Sampan.Grpc.Tests.Fixture;
@@ -50,7 +51,8 @@ internal sealed class ParrotServer : IAsyncDisposable
         Action<GrpcServiceDefinition>? built = null,
         GrpcKestrelOptions? options = null,
         GrpcServerOptions? limits = null,
-        JsonGateway? gateway = null)
+        JsonGateway? gateway = null,
+        ResponseBudget? responses = null)
     {
         var clock = time ?? TimeProvider.System;
         var kestrelOptions = options ?? new GrpcKestrelOptions();
@@ -67,7 +69,7 @@ internal sealed class ParrotServer : IAsyncDisposable
         var service = parrot.Build();
         built?.Invoke(service);
         var calls = limits ?? new GrpcServerOptions { ReceiveBytesMax = ReceiveBytesMax };
-        application.UseGrpc([service], calls, clock, health, gateway);
+        application.UseGrpc([service], calls, clock, health, gateway, responses);
         application.Run(http => http.Response.WriteAsync(http.Request.Path == "/host"
             ? http.Request.Host.Value ?? string.Empty
             : $"{http.Request.Protocol} {http.Request.Path}"));

@@ -62,6 +62,27 @@ public sealed class MemoryWatchTests : IDisposable
     }
 
     [Fact]
+    public async Task Recent_responses_raise_no_alarm()
+    {
+        var (alarm, responseBytes) = (new MemoryAlarm(), 30L);
+        var watch = new MemoryWatch(
+            new MemoryBudget { TotalBytes = 300 }, _memory, alarm, new ManualTime(), NullLogger.Instance)
+        {
+            TakeResponseBytes = () => responseBytes,
+        };
+        _memory.AllocatedBytes = _memory.KeptBytes = 150;
+        for (var check = 0; check < 2 * MemoryWatch.CollectionInterval / MemoryWatch.Interval; check++)
+        {
+            await watch.CheckAsync(CancellationToken.None);
+            Assert.False(alarm.IsActive);
+            responseBytes = 0;
+        }
+
+        await watch.CheckAsync(CancellationToken.None);
+        Assert.True(alarm.IsActive);
+    }
+
+    [Fact]
     [Trait("Level", "Slow")]
     public async Task Without_memory_only_puts_are_refused()
     {

@@ -1,4 +1,5 @@
 using Google.Protobuf;
+using Sampan.Grpc.Responses;
 using Sampan.Grpc.Tests.Fixture;
 using Sampan.Grpc.Tests.Protos;
 using Sampan.Testing;
@@ -11,7 +12,7 @@ namespace Sampan.Grpc.Tests;
 /// them.
 /// </summary>
 [Trait("Level", "Slow")]
-public sealed class LargeAnswersTests
+public sealed class UnreadResponseTests
 {
     private static readonly byte[] _phrase = new Phrase { Text = new string('x', 600_000) }.ToByteArray();
 
@@ -30,18 +31,8 @@ public sealed class LargeAnswersTests
     public async Task A_caller_that_does_not_read_loses_its_call()
     {
         var time = new ManualTime();
-        var held = new Held();
         await using var server = await ParrotServer.StartAsync(
-            parrot => parrot.RawUnary("Say", (request, call) =>
-            {
-                if (request.IsEmpty)
-                {
-                    call.DisposeAtEnd(held);
-                    return new(_phrase);
-                }
-
-                return new(request);
-            }),
+            parrot => parrot.RawUnary("Say", (request, _) => new(request.IsEmpty ? _phrase : request)),
             time);
         await using var connection = await Http2Connection.OpenAsync(server.Address);
         await connection.SendFrameAsync(Http2Connection.Settings, flags: 0, stream: 0, [0, 4, 0, 0, 0x40, 0]);
@@ -57,15 +48,40 @@ public sealed class LargeAnswersTests
         }
 
         Assert.NotNull((await answer).Reset);
-        await held.Disposed.Task;
         Assert.Equal("0", (await connection.ReadAnswerAsync(3)).Headers["grpc-status"]);
         Assert.DoesNotContain(server.Logs, line => line.Contains("fail", StringComparison.OrdinalIgnoreCase));
     }
 
-    private sealed class Held : IDisposable
+    /// <summary>A response of up to 64 KiB fits into the web server's buffer. The client's windows are 0.</summary>
+    [Theory]
+    [InlineData(5000)]
+    [InlineData(60_000)]
+    [InlineData(600_000)]
+    public async Task Unread_responses_count_until_their_connection_is_closed_for_another_client(int sizeBytes)
     {
-        public TaskCompletionSource Disposed { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        const int BudgetBytes = 1 << 20;
+        var time = new ManualTime();
+        var budget = new ResponseBudget(BudgetBytes, time);
+        var phrase = new Phrase { Text = new string('x', sizeBytes) };
+        await using var server = await ParrotServer.StartAsync(
+            parrot => parrot.Unary<Phrase, Phrase>("Say", (_, _) => new(phrase)), time, responses: budget);
+        await using var connection = await Http2Connection.OpenAsync(server.Address);
+        await connection.SendFrameAsync(Http2Connection.Settings, flags: 0, stream: 0, [0, 4, 0, 0, 0, 0]);
+        for (var stream = 1; stream < 80; stream += 2)
+        {
+            await connection.SendHeadersAsync(stream, Http2Connection.CallHeaders("Say"));
+            await connection.SendMessageAsync(stream, []);
+        }
 
-        public void Dispose() => Disposed.TrySetResult();
+        while (budget.TakePeakBytes() < 40L * sizeBytes)
+        {
+            await connection.PingAsync();
+        }
+
+        using var other = new ResponseLease(budget, "other", connection: null);
+        Assert.False(other.TryReserve(BudgetBytes, ResponseKind.Read));
+        var reserved = other.ReserveAsync(BudgetBytes, ResponseKind.Events, CancellationToken.None).AsTask();
+        time.Advance(TimeSpan.FromSeconds(3));
+        Assert.True(await reserved);
     }
 }

@@ -1,0 +1,7 @@
+namespace Sampan.Grpc.Writes;
+
+/// <summary>The state of a <see cref="WriteGate"/> at one of its ticks.</summary>
+/// <param name="Waiting">The number of waiting writes.</param>
+/// <param name="Finished">The number of writes that have ever succeeded.</param>
+/// <param name="WindowBytes">The size of the window.</param>
+internal readonly record struct GateState(int Waiting, long Finished, long WindowBytes);

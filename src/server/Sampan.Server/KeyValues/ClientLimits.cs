@@ -1,0 +1,40 @@
+using Sampan.Grpc.Responses;
+using Sampan.Grpc.Writes;
+using Sampan.MultiRaft.Abstractions;
+using Sampan.Regions;
+
+namespace Sampan.Server.KeyValues;
+
+/// <summary>
+/// Runs one request for keys or for a group within the budget of responses and the gate of writes. A refusal is a
+/// <see cref="RaftException"/> with <see cref="RaftErrorCode.Busy"/>.
+/// </summary>
+/// <param name="response">The reservation for the response.</param>
+/// <param name="connection">The ID of the client's connection.</param>
+internal readonly struct ClientLimits(ResponseLease response, string connection)
+{
+    /// <summary>Runs a read, which may be repeated.</summary>
+    public async Task<T> ReadAsync<T>(
+        int expectedBytes, Func<Task<T>> read, Func<T, long> measure, CancellationToken cancellation)
+        where T : class =>
+        await response.ReadAsync(expectedBytes, read, measure, cancellation).ConfigureAwait(false)
+            ?? throw Refuse(ResponseLease.Refusal);
+
+    /// <summary>Reserves memory for the previous values that a write returns.</summary>
+    public async ValueTask ExpectValuesAsync(int values, CancellationToken cancellation)
+    {
+        var bytes = RegionDemands.BytesOfValues(values);
+        if (values > 0 && !await response.ExpectAsync(bytes, ResponseKind.Write, cancellation).ConfigureAwait(false))
+        {
+            throw Refuse(ResponseLease.Refusal);
+        }
+    }
+
+    /// <summary>Waits until a write may be proposed.</summary>
+    public async ValueTask<WriteTicket> EnterAsync(WriteGate gate, int sizeBytes, CancellationToken cancellation) =>
+        await gate.EnterAsync(connection, sizeBytes, cancellation).ConfigureAwait(false)
+            ?? throw Refuse(WriteGate.Refusal);
+
+    /// <summary>Returns the failure of a request that had no effect.</summary>
+    public static RaftException Refuse(string reason) => new(RaftErrorCode.Busy, RequestOutcome.NotApplied, reason);
+}

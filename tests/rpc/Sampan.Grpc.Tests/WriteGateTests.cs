@@ -1,0 +1,91 @@
+using Sampan.Grpc.Tests.Fixture;
+using static Sampan.Grpc.Tests.Fixture.GatedStore;
+
+namespace Sampan.Grpc.Tests;
+
+/// <summary>Tests that a gate refuses overload early, and nothing that only resembles it.</summary>
+public sealed class WriteGateTests
+{
+    [Theory]
+    [InlineData(2)]
+    [InlineData(10)]
+    public async Task Excess_is_refused_at_once_and_the_rest_stays_fast(int load)
+    {
+        var store = new GatedStore();
+        await store.RunAsync(5000, () =>
+        {
+            store.Send("flood", load * WritesPerStep);
+            store.Send("careful", 1);
+        });
+
+        var steady = store.Ended.FindAll(write => write.SentMs is >= 2500 and < 4500);
+        Assert.InRange(steady.Count(write => write.IsApplied), 190 * WritesPerStep, 210 * WritesPerStep);
+        Assert.All(steady, write => Assert.InRange(write.LatencyMs, 0, write.IsApplied ? 150 : 0));
+        Assert.All(
+            store.Ended.Where(write => write.Client is "careful"),
+            write => Assert.True(write is { IsApplied: true, LatencyMs: < 150 }));
+
+        // The overload ends, and a burst is welcome again.
+        await store.RunAsync(1500);
+        store.Ended.Clear();
+        store.Send("flood", 1000);
+        await store.RunAsync(1000);
+        Assert.Equal(1000, store.Ended.Count(write => write.IsApplied));
+    }
+
+    [Theory]
+    [InlineData(1000, 10)]
+    [InlineData(4000, 10)]
+    [InlineData(1000, 300)]
+    [InlineData(1000, 1000)]
+    public async Task A_burst_is_not_refused(int writes, int syncMs)
+    {
+        var store = new GatedStore { SyncMs = syncMs };
+        store.Send("a", writes);
+        await store.RunAsync(8000);
+        Assert.Equal(writes, store.Ended.Count(write => write.IsApplied));
+    }
+
+    [Fact]
+    public async Task Many_callers_that_wait_for_their_answers_are_not_refused()
+    {
+        var store = new GatedStore();
+        await store.RunAsync(5000, () => store.Send("a", 2000 - store.Open));
+        Assert.DoesNotContain(store.Ended, write => !write.IsApplied);
+    }
+
+    /// <summary>An election is like a sync that takes longer than the fault.</summary>
+    [Theory]
+    [InlineData(300, 10_000)]
+    [InlineData(int.MaxValue, 3000)]
+    public async Task A_slow_disk_or_an_election_is_no_overload(int syncMs, int faultMs)
+    {
+        var store = new GatedStore();
+        await store.RunAsync(1000, Send);
+        store.SyncMs = syncMs;
+        await store.RunAsync(faultMs, Send);
+        store.SyncMs = StepMs;
+        await store.RunAsync(4000, Send);
+
+        Assert.DoesNotContain(store.Ended, write => !write.IsApplied);
+        Assert.InRange(store.Open, 0, WritesPerStep);
+
+        void Send() => store.Send("a", WritesPerStep / 2);
+    }
+
+    [Fact]
+    public async Task Waiting_writes_have_limited_memory_and_time()
+    {
+        var store = new GatedStore(waitingBytes: 8 << 20) { SyncMs = int.MaxValue };
+        store.Send("flood", 3000);
+        store.Send("careful", 1);
+        await store.RunAsync(StepMs);
+        Assert.InRange(store.Open, 1, 1024);
+        Assert.DoesNotContain(store.Ended, write => write.Client is "careful");
+
+        store = new GatedStore { SyncMs = int.MaxValue };
+        store.Send("a", 3000);
+        await store.RunAsync(7100);
+        Assert.InRange(store.Ended.Count, 2000, 3000);
+    }
+}
