@@ -1,12 +1,12 @@
 using System.Globalization;
 
-namespace Sampan.Robustness.Tests.Trials;
+namespace Sampan.TestSupport.Processes;
 
 /// <summary>
 /// Limits the memory of a process as a container does, with a control group inside that of the test. Version 2 of
 /// control groups allows no such group, so there the process only gets the heap limit that a container causes.
 /// </summary>
-internal sealed class MemoryLimit : IDisposable
+public sealed class MemoryLimit : IDisposable
 {
     private readonly string[] _groups;
     private readonly long _bytes;
