@@ -42,7 +42,7 @@ public sealed class CrashPointTests
     }
 
     /// <summary>
-    /// Checks the number of states that docs/internals/testing.md promises, so that a script without effect is noticed.
+    /// Checks the number of states, so that a script without effect is noticed.
     /// </summary>
     [Fact]
     public void The_states_are_as_many_as_is_said()
