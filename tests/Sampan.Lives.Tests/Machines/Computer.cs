@@ -92,10 +92,10 @@ internal sealed class Computer(World world, ulong number) : IWorkerAlarm, ILogge
             NextRandom = world.Random.Fork().Next,
             Fit = options => options with
             {
-                SegmentBytes = 512 * 1024,
+                SegmentBytes = 32 * world.CommandBytesMax,
                 Store = options.Store with
                 {
-                    CommandBytesMax = 16 * 1024,
+                    CommandBytesMax = world.CommandBytesMax,
                     SnapshotEntries = entries,
                     CompactionMarginEntries = entries / 5,
                 },

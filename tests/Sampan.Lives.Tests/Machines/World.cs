@@ -51,6 +51,9 @@ internal sealed class World
     /// <summary>Runs after the scenario.</summary>
     public Action? Ended { get; set; }
 
+    /// <summary>The size of the largest command, in the stores that start from now on.</summary>
+    public int CommandBytesMax { get; set; } = 16 * 1024;
+
     public static Outcome Run(ulong seed, Action<World> scenario)
     {
         while (CapturedPool.Take() is not null)

@@ -217,6 +217,20 @@ public sealed class OutboxTests(Simulator simulator)
     });
 
     [Fact]
+    public Task A_backlog_beyond_the_size_of_a_write_is_sent() => simulator.RunAsync(world =>
+    {
+        world.CommandBytesMax = 256 * 1024;
+        var site = new Site(world);
+        site.Cluster.Do("delete the topic", site.Topic.DeleteAsync);
+        Array.ForEach(new int[40], _ => site.Plant(new string('.', 150_000)));
+
+        site.Cluster.Do("create it again", site.Topic.CreateAsync);
+        site.Write(Send("t", "k", "last"));
+
+        world.Await(() => site.ReadMetrics().Contains("_messages_total 41\n", StringComparison.Ordinal));
+    });
+
+    [Fact]
     public Task A_write_is_refused_whole_if_its_message_is() => simulator.RunAsync(world =>
     {
         var site = new Site(world, members: 3);

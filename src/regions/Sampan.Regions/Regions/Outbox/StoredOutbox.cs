@@ -56,10 +56,27 @@ internal sealed class StoredOutbox(StoreHost host, TimeSpan requestTimeout)
         return page;
     }
 
-    /// <summary>Stores the partitions of rows. Returns false, and stores none, if a row has changed.</summary>
-    public async Task<bool> TryChooseAsync(List<OutboxRow> rows, CancellationToken cancellation) =>
-        await TryWriteAsync([.. rows.Select(row => row.Choose(row.Partition.GetValueOrDefault()))], cancellation)
+    /// <summary>Stores the partitions of rows. Returns false, and may store only some, if a row has changed.</summary>
+    public async Task<bool> TryChooseAsync(List<OutboxRow> rows, CancellationToken cancellation)
+    {
+        // An append counts as its whole value toward the limit of a write.
+        var (writes, bytes) = (new List<List<WriteOperation>>(), long.MaxValue);
+        foreach (var row in rows)
+        {
+            if (bytes >= RegionLimits.BytesMax / 2)
+            {
+                writes.Add([]);
+                bytes = 0;
+            }
+
+            writes[^1].Add(row.Choose(row.Partition.GetValueOrDefault()));
+            bytes += row.SizeBytes;
+        }
+
+        var results = await Task.WhenAll(writes.Select(write => TryWriteAsync([.. write], cancellation)))
             .ConfigureAwait(false);
+        return !results.Contains(false);
+    }
 
     /// <summary>Deletes rows.</summary>
     public Task DeleteAsync(IEnumerable<OutboxRow> rows, CancellationToken cancellation) =>
