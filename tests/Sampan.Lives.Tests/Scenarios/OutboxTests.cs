@@ -92,6 +92,23 @@ public sealed class OutboxTests(Simulator simulator)
         });
 
     [Fact]
+    public Task A_new_relay_counts_the_rows_that_it_inherits() => simulator.RunAsync(world =>
+    {
+        var site = new Site(world);
+        var only = site.Cluster.Members[0];
+        site.Cluster.Do("delete the topic", site.Topic.DeleteAsync);
+        Array.ForEach(new int[400], _ => site.Plant("."));
+        site.Cluster.Do("create it again", site.Topic.CreateAsync);
+
+        only.Kill();
+        only.Start();
+        world.Await(() => only.Running is not null);
+        site.Limit(new(RelayBytes: 100 << 10, TopicBytes: 1 << 20));
+
+        Assert.NotNull(site.Cluster.AwaitProblem("outbox_backlog"));
+    });
+
+    [Fact]
     public Task A_full_topic_refuses_only_its_own_messages() => simulator.RunAsync(world =>
     {
         var site = new Site(world);

@@ -11,7 +11,6 @@ namespace Sampan.Queue.Outbox;
 internal sealed class BacklogJob
 {
     private static readonly TimeSpan _idleInterval = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan _busyInterval = TimeSpan.FromMilliseconds(20);
     private static readonly TimeSpan _repetition = BackPressure.Validity / 4;
 
     private readonly QueueStore _queue;
@@ -49,7 +48,7 @@ internal sealed class BacklogJob
     /// <summary>Declares the job.</summary>
     public StoreJob Declare() => new("limit the messages of writes", StepAsync)
     {
-        Interval = () => _announced.Excess.IsNone ? _idleInterval : _busyInterval,
+        Interval = () => _announced.Excess.IsNone ? _idleInterval : _repetition,
         NextChange = () => _queue.Regions.Machines.Sent.Next,
     };
 

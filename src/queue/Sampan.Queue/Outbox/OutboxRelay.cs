@@ -32,10 +32,7 @@ internal sealed class OutboxRelay(QueueStore queue, StoreHost host)
     /// <summary>Lists the topics whose messages have waited for at least a time, and why. Any thread.</summary>
     public List<(string Topic, string Reason)> ListHeld(TimeSpan age) => _term?.Held.List(age) ?? [];
 
-    /// <summary>
-    /// Returns the rows that wait for this member. Those that an earlier leader has left count only if their topic is
-    /// held. Any thread.
-    /// </summary>
+    /// <summary>Returns the rows that wait for this member. Any thread.</summary>
     public Backlog Measure()
     {
         if (_term is not { } term || host.StatusOf(term.Leadership.Region)?.IsLeader != true)
@@ -82,13 +79,7 @@ internal sealed class OutboxRelay(QueueStore queue, StoreHost host)
                     .ConfigureAwait(false);
                 term.Stored = stored;
                 term.Held.Count(page.Rows);
-                lock (_gate)
-                {
-                    var passed = term.PassedBytes + BacklogLimits.Weigh(page.Rows.Count, page.SizeBytes);
-                    term.PassedBytes = page.Next is null ? Math.Max(passed, stored) : passed;
-                    term.PassedBytes = Math.Min(term.PassedBytes, WeighStored(term.Leadership.Region));
-                }
-
+                await NotePassedAsync(term, page, stored, stopping).ConfigureAwait(false);
                 term.Rest = page.Next;
                 term.End = page.Rows is [.., var row] ? KeyRange.Of(row.Key).End : term.End;
             }
@@ -99,6 +90,31 @@ internal sealed class OutboxRelay(QueueStore queue, StoreHost host)
                 return;
             }
         }
+    }
+
+    // The replica has not counted the rows of an earlier leader or region. They are taken to be like the first page.
+    private async Task NotePassedAsync(Term term, StoredOutbox.Page page, long storedBefore, CancellationToken stopping)
+    {
+        var weight = BacklogLimits.Weigh(page.Rows.Count, page.SizeBytes);
+        var passed = term.PassedBytes + weight;
+        if (page.Next is not { } rest)
+        {
+            passed = Math.Max(passed, storedBefore);
+        }
+        else if (term.End.IsEmpty && page.Rows.Count > 0)
+        {
+            var rows = await _outbox.CountAsync(rest, stopping).ConfigureAwait(false);
+            passed = WeighStored(term.Leadership.Region) - (weight / page.Rows.Count * rows);
+        }
+
+        passed = Math.Min(passed, WeighStored(term.Leadership.Region));
+        lock (_gate)
+        {
+            term.PassedBytes = passed;
+        }
+
+        // This also triggers the BacklogJob.
+        queue.Regions.Machines.Sent.Raise();
     }
 
     private long WeighStored(GroupId region) => queue.Regions.Machines.Find(region)?.Deadlines is { } counts
@@ -222,7 +238,7 @@ internal sealed class OutboxRelay(QueueStore queue, StoreHost host)
         // The weight of all rows that the replica had stored before the last page was read.
         public long? Stored { get; set; }
 
-        // The part of that weight which the relay has read, or which was stored before the term.
+        // That weight without the rows that the relay has not read. It can be negative.
         public long PassedBytes { get; set; }
 
         public long RetriedAt { get; set; }

@@ -56,6 +56,11 @@ internal sealed class StoredOutbox(StoreHost host, TimeSpan requestTimeout)
         return page;
     }
 
+    /// <summary>Counts the rows from a key on.</summary>
+    public async Task<long> CountAsync(ReadOnlyMemory<byte> start, CancellationToken cancellation) => await _keys.Value
+        .CountAsync(start, OutboxKeys.All.End, ReadConsistency.PageByPage, cancellation)
+        .ConfigureAwait(false);
+
     /// <summary>Stores the partitions of rows. Returns false, and may store only some, if a row has changed.</summary>
     public async Task<bool> TryChooseAsync(List<OutboxRow> rows, CancellationToken cancellation)
     {
