@@ -144,7 +144,7 @@ internal abstract partial class GrpcCall
 
     internal void Release()
     {
-        _dispatcher.OpenCalls.End();
+        _dispatcher.OpenCalls.End(Http, hasData: _unflushedBytes > 0);
         _body?.Dispose();
         _response?.Dispose();
         _abort.Dispose();

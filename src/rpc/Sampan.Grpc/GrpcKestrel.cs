@@ -90,7 +90,7 @@ internal static class GrpcKestrel
             listen.Protocols = HttpProtocols.Http2;
             listen.Use(next =>
             {
-                ConnectionDelegate http2 = connection => LingeringClose.RunAsync(connection, next, time);
+                ConnectionDelegate http2 = connection => ServeHttp2Async(connection, next, time);
                 var setup = new SnifferSetup(http2, inner, options.PrefaceTimeout, time);
                 return connection => ProtocolSniffer.RunAsync(connection, setup);
             });
@@ -100,13 +100,16 @@ internal static class GrpcKestrel
         kestrel.Listen(inner, listen => listen.Protocols = HttpProtocols.Http1);
     }
 
-    /// <summary>Adds the <see cref="LingeringClose"/> to an endpoint, after its <c>UseHttps</c>.</summary>
-    public static void UseLingeringClose(this ListenOptions listen, TimeProvider time) =>
+    /// <summary>Treats HTTP/2 as <see cref="ListenGrpc"/> does, on an endpoint after its <c>UseHttps</c>.</summary>
+    public static void UseGrpcOverTls(this ListenOptions listen, TimeProvider time) =>
         listen.Use(next => connection =>
         {
             var protocol = connection.Features.Get<ITlsApplicationProtocolFeature>()?.ApplicationProtocol ?? default;
             return protocol.Span.SequenceEqual("h2"u8)
-                ? LingeringClose.RunAsync(connection, next, time)
+                ? ServeHttp2Async(connection, next, time)
                 : next(connection);
         });
+
+    private static Task ServeHttp2Async(ConnectionContext connection, ConnectionDelegate next, TimeProvider time) =>
+        LingeringClose.RunAsync(connection, lingering => PacedTransport.RunAsync(lingering, next, time), time);
 }

@@ -1,6 +1,7 @@
 using Microsoft.Extensions.Logging;
 using Sampan.Etcd;
 using Sampan.Grpc;
+using Sampan.Grpc.Hosting;
 using Sampan.Grpc.Responses;
 using Sampan.Grpc.Writes;
 using Sampan.MultiRaft;
@@ -77,6 +78,7 @@ internal sealed record MemoryBudget
     /// <summary>Lowers the limits of requests if the process has little memory.</summary>
     public GrpcServerOptions Fit(GrpcServerOptions options) => options with
     {
+        CallsMax = (int)Fit(options.CallsMax, share: 4 * ConnectionLoad.CallBytes, least: 1024),
         BodyBytesMax = Fit(options.BodyBytesMax, share: 8, options.ReceiveBytesMax),
         ConnectionBodyBytesMax = Fit(options.ConnectionBodyBytesMax, share: 8, options.ReceiveBytesMax),
     };

@@ -274,7 +274,7 @@ public sealed class KestrelTests
                     https.ClientCertificateMode = ClientCertificateMode.AllowCertificate;
                     https.AllowAnyClientCertificate();
                 });
-                listen.UseLingeringClose(time ?? TimeProvider.System);
+                listen.UseGrpcOverTls(time ?? TimeProvider.System);
             }));
         var application = builder.Build();
         var methods = new GrpcServiceBuilder(ParrotServer.Parrot, GrpcServiceBuilder.Anyone);

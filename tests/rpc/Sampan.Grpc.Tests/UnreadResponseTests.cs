@@ -3,6 +3,7 @@ using Sampan.Grpc.Responses;
 using Sampan.Grpc.Tests.Fixture;
 using Sampan.Grpc.Tests.Protos;
 using Sampan.Testing;
+using Sampan.TestSupport;
 using Sampan.TestSupport.Network;
 
 namespace Sampan.Grpc.Tests;
@@ -83,5 +84,49 @@ public sealed class UnreadResponseTests
         var reserved = other.ReserveAsync(BudgetBytes, ResponseKind.Events, CancellationToken.None).AsTask();
         time.Advance(TimeSpan.FromSeconds(3));
         Assert.True(await reserved);
+    }
+
+    [Fact]
+    public async Task A_client_that_accepts_no_small_responses_is_refused_until_it_opens_its_window()
+    {
+        const int Last = 4001;
+        var time = new ManualTime();
+        var begun = 0;
+        await using var server = await ParrotServer.StartAsync(
+            parrot => parrot.Unary<Phrase, Phrase>(
+                "Say", (_, _) => new(new Phrase { Text = $"{Interlocked.Increment(ref begun)}" })),
+            time);
+        await using var connection = await Http2Connection.OpenAsync(server.Address);
+        await connection.SendFrameAsync(Http2Connection.Settings, flags: 0, stream: 0, [0, 4, 0, 0, 0, 0]);
+        for (var stream = 1; stream <= Last; stream += 2)
+        {
+            await SendAsync(stream);
+        }
+
+        // One call in each second is still accepted.
+        Task<Http2Answer>[] last = [.. Enumerable.Range(0, 20).Select(i => connection.ReadAnswerAsync(Last - (2 * i)))];
+        Assert.Equal("8", await AwaitStatusAsync(Task.WhenAny(last).Unwrap()));
+        Assert.InRange(begun, 256, Last / 2);
+
+        await connection.SendFrameAsync(Http2Connection.Settings, flags: 0, stream: 0, [0, 4, 0, 0, 0x40, 0]);
+        Assert.Equal("0", await AwaitStatusAsync(connection.ReadAnswerAsync(1)));
+        await SendAsync(Last + 2);
+        Assert.Equal("0", await AwaitStatusAsync(connection.ReadAnswerAsync(Last + 2)));
+
+        async Task SendAsync(int stream)
+        {
+            await connection.SendHeadersAsync(stream, Http2Connection.CallHeaders("Say"));
+            await connection.SendMessageAsync(stream, []);
+        }
+
+        async Task<string> AwaitStatusAsync(Task<Http2Answer> answer)
+        {
+            await Poll.UntilAsync(() =>
+            {
+                time.Advance(TimeSpan.FromSeconds(1));
+                return answer.IsCompleted;
+            });
+            return (await answer).Headers["grpc-status"];
+        }
     }
 }

@@ -108,14 +108,14 @@ internal sealed class GrpcDispatcher
     }
 
     /// <summary>Counts an <see cref="InnerCall"/>, and returns the handler that the caller must then invoke.</summary>
-    public MethodHandler BeginInner(string path)
+    public MethodHandler BeginInner(HttpContext http, string path)
     {
         if (_handlers.GetValueOrDefault(path) is not { IsStreaming: false } handler)
         {
             throw new GrpcException(GrpcStatusCode.Unimplemented, UnknownMethod(path));
         }
 
-        if (!OpenCalls.TryBegin())
+        if (!OpenCalls.TryBegin(http))
         {
             throw TooManyCalls();
         }
@@ -162,7 +162,7 @@ internal sealed class GrpcDispatcher
             }
         }
 
-        return OpenCalls.TryBegin() ? null : TooManyCalls();
+        return OpenCalls.TryBegin(request.HttpContext) ? null : TooManyCalls();
     }
 
     // The same texts as in grpc-go, because clients and users search for them.

@@ -37,7 +37,7 @@ internal sealed class InnerCall : GrpcCall
                 http.Request.Headers[name] = value;
             }
 
-            var handler = dispatcher.BeginInner(path);
+            var handler = dispatcher.BeginInner(http, path);
             var call = new InnerCall(http, handler, dispatcher, request);
             await handler.InvokeAsync(call).ConfigureAwait(false);
             cancellation.ThrowIfCancellationRequested();

@@ -57,7 +57,7 @@ internal static class ClientPort
                     kestrel.Listen(endpoint, listen =>
                     {
                         tls.Use(listen);
-                        listen.UseLingeringClose(time);
+                        listen.UseGrpcOverTls(time);
                     });
                 }
                 else
