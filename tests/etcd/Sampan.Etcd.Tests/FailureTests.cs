@@ -96,7 +96,11 @@ public sealed class FailureTests
         const int Callers = 5_000;
         _services.Group.Failure = () =>
             new RaftException(RaftErrorCode.NoLeader, RequestOutcome.NotApplied, "as ordered");
-        var calls = Enumerable.Range(0, Callers).Select(_ => _services.CallAsync("KV/Put", Put("k", "v"))).ToArray();
+
+        // Unlike puts, these requests pass no gate.
+        var calls = Enumerable.Range(1, Callers)
+            .Select(id => _services.CallAsync("Lease/LeaseGrant", new LeaseGrantRequest { ID = id, TTL = 60 }))
+            .ToArray();
         Assert.Equal(Callers, _services.Group.Proposals);
         for (var i = 0; i < 100; i++)
         {
@@ -107,7 +111,7 @@ public sealed class FailureTests
         _services.Group.Failure = null;
         foreach (var call in calls)
         {
-            (await _services.EndAsync(call)).As<PutResponse>();
+            (await _services.EndAsync(call)).As<LeaseGrantResponse>();
         }
 
         Assert.InRange(_services.Time.GetTimestamp(), 0, 2 * TimeSpan.TicksPerSecond);

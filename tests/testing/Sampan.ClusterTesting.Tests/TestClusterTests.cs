@@ -1,4 +1,3 @@
-using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.TestSupport;
 
@@ -110,8 +109,12 @@ public sealed class TestClusterTests
         await using var cluster = await StartAsync(3);
         await cluster.Group<Inventory>(1).ProposeAsync(new Inventory.Add(1));
         var added = await cluster.AddStoreAsync();
-        await cluster.Group<Inventory>(1).Raft.ChangeMembershipAsync(
-            MembershipChange.AddVoter(new StoreId(added)), CancellationToken.None);
+        var group = cluster.Group<Inventory>(1);
+
+        // On a busy machine, an election can interrupt the change.
+        await Poll.UntilAsync(async () => await Record.ExceptionAsync(() => group.AddMemberAsync(added)) is null
+            || (group.Raft.Status is { IsConfigurationCommitted: true, Configuration: var members }
+                && members is { IsJoint: false, Voters.Length: 4 }));
         cluster.Kill(1);
         Assert.Equal(2, await cluster.Group<Inventory>(added).ProposeAsync(new Inventory.Add(2)));
     }
