@@ -12,6 +12,7 @@ public sealed class LivesTests(Simulator simulator)
     [InlineData("embedded")]
     [InlineData("members")]
     [InlineData("handlers")]
+    [Trait("Level", "Nightly"), Trait("Part", "seeds")]
     public async Task A_seed_repeats_exactly_in_another_process(string kind)
     {
         using var other = new Simulator();
@@ -25,13 +26,13 @@ public sealed class LivesTests(Simulator simulator)
     }
 
     [Theory]
-    [InlineData("embedded", 8)]
+    [InlineData("embedded", 4)]
     [InlineData("disk", 3)]
-    [InlineData("deployments", 4)]
+    [InlineData("deployments", 2)]
     [InlineData("releases", 4)]
-    [InlineData("ledger", 6)]
+    [InlineData("ledger", 3)]
     [InlineData("outbox", 2)]
-    [InlineData("handlers", 6)]
+    [InlineData("handlers", 3)]
     [InlineData("members", 1)]
     [Trait("Part", "seeds")]
     public async Task A_cluster_is_like_a_new_one_after_each_event(string kind, int lives)

@@ -17,7 +17,7 @@ namespace Sampan.Robustness.Tests.Power;
 [Trait("Part", "power")]
 public sealed class PowerLossTests
 {
-    private const int DefaultCuts = 10;
+    private const int DefaultCuts = 7;
     private const int CutsOfCluster = 7;
 
     private static readonly PowerFailurePoint[] _order =

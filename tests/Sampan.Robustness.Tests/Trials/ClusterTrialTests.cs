@@ -19,6 +19,7 @@ public sealed class ClusterTrialTests(ITestOutputHelper output)
     private readonly Prng _prng = new((ulong)RunSettings.Read("SAMPAN_SEED", 1));
 
     [Fact]
+    [Trait("Level", "Nightly"), Trait("Part", "cluster")]
     public async Task All_parts_survive_kills_pauses_and_partitions()
     {
         await using var network = new PeerNetwork();

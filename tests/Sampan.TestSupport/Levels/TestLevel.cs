@@ -11,6 +11,9 @@ public static class TestLevel
     /// <summary>Whether only the quick tests run.</summary>
     public static bool IsQuick => Rank == 0;
 
+    /// <summary>Whether the nightly tests run. A slow test that names a part tries more cases then.</summary>
+    public static bool IsNightly => Rank == 2;
+
     /// <summary>How long one test may take. Only a test that hangs needs so long.</summary>
     public static TimeSpan TimeLimit => TimeSpan.FromMinutes(Rank switch { 0 => 6, 1 => 20, _ => 120 });
 

@@ -18,6 +18,7 @@ public sealed class ReadmeTests(ITestOutputHelper log) : IDisposable
     public void Dispose() => Directory.Delete(_home, recursive: true);
 
     [ClientFact("unshare", "ip", "curl")]
+    [Trait("Level", "Nightly"), Trait("Part", "packages")]
     public async Task The_commands_of_the_README_work()
     {
         // Without a network, the packages of other projects come from those that the build has downloaded.

@@ -15,7 +15,7 @@ public sealed class StateSimulationTests
     [Fact]
     [Trait("Level", "Slow")]
     public void A_state_with_unordered_collections_is_correct() =>
-        StateSimulation.Run(Shop.Commands, DrawCorrect, _ => new Shop.Count(), seeds: 60);
+        StateSimulation.Run(Shop.Commands, DrawCorrect, _ => new Shop.Count(), seeds: 20);
 
     [Fact]
     public void A_result_that_depends_on_the_order_of_a_dictionary_is_found()

@@ -14,7 +14,7 @@ public sealed class MachineUnderTestTests
     private const ulong SeedsMax = 30;
 
     [Fact]
-    [Trait("Level", "Slow")]
+    [Trait("Level", "Nightly"), Trait("Part", "seeds")]
     public void A_deterministic_machine_passes() => Assert.Null(Find(() => new Counter()));
 
     [Fact]

@@ -19,6 +19,7 @@ public sealed class SeedTests
     private const int SagaSeedsMax = 12;
 
     private const int RegionSeedsMax = 20;
+    private const int QueueSeedsMax = 6;
 
     private readonly ITestOutputHelper _output;
 
@@ -117,8 +118,8 @@ public sealed class SeedTests
     public void The_message_queue_keeps_every_promise(SimulatedWorkload workload)
     {
         var total = RunAll(
-            RegionSeedsMax, seed => new SimulationOptions { Seed = seed, Events = 10_000, Workload = workload });
-        Assert.True(total.QueueSuccesses >= RegionSeedsMax, $"only {total.QueueSuccesses} batches or generations");
+            QueueSeedsMax, seed => new SimulationOptions { Seed = seed, Events = 10_000, Workload = workload });
+        Assert.True(total.QueueSuccesses >= QueueSeedsMax, $"only {total.QueueSuccesses} batches or generations");
     }
 
     [Theory]

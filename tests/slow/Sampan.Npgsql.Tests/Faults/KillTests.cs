@@ -10,7 +10,7 @@ namespace Sampan.Npgsql.Tests.Faults;
 /// combinations, and then drawn cases up to this number, also with kills inside of steps. SAMPAN_SEED selects them.
 /// </summary>
 [Collection(nameof(KillTests))]
-[Trait("Part", "kills")]
+[Trait("Level", "Nightly"), Trait("Part", "kills")]
 public sealed class KillTests(Site site, ITestOutputHelper output) : IClassFixture<Site>
 {
     [PostgresFact]
