@@ -1,5 +1,6 @@
 using System.Net;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Http.Resilience;
 using Microsoft.Extensions.ServiceDiscovery;
 using Sampan.Plan;
 using Sampan.Selection;
@@ -13,7 +14,7 @@ namespace Sampan.Services.Tests;
 [Trait("Level", "Slow")]
 public sealed class SendOnceTests(SharedClusters clusters) : IClassFixture<SharedClusters>, IAsyncLifetime
 {
-    private static readonly string[] _clients = ["plain", "resilient", "discovering"];
+    private static readonly string[] _clients = ["plain", "resilient", "discovering", "hedging"];
 
     private readonly string _root = $"/{Guid.NewGuid():N}";
     private readonly string _down = $"http://127.0.0.1:{Ports.Take(1)[0]}";
@@ -30,6 +31,8 @@ public sealed class SendOnceTests(SharedClusters clusters) : IClassFixture<Share
             builder =>
             {
                 builder.Services.AddHttpClient("discovering").AddServiceDiscovery();
+                builder.Services.AddHttpClient("hedging")
+                    .AddStandardHedgingHandler().Configure(options => options.Hedging.Delay = TimeSpan.Zero);
                 builder.Services.AddHttpClient("resilient")
                     .AddStandardResilienceHandler(options => options.Retry.Delay = TimeSpan.Zero);
             },
@@ -77,7 +80,7 @@ public sealed class SendOnceTests(SharedClusters clusters) : IClassFixture<Share
             Assert.Equal(1, await CountEjectedAsync(host));
         }
 
-        Assert.Equal(6, instance.Requests.Count);
+        Assert.Equal(2 * _clients.Length, instance.Requests.Count);
     }
 
     [Fact]

@@ -14,4 +14,17 @@ internal static class SafeRetries
         options.Retry.ShouldHandle = async attempt => await retries(attempt).ConfigureAwait(false)
             && attempt.Context.GetRequestMessage() is { } request && SendRecord.Ensure(request).MayRepeat;
     }
+
+    /// <summary>The same for hedging, which must also not send such a request again because it is slow.</summary>
+    public static void Apply(HttpStandardHedgingResilienceOptions options)
+    {
+        var hedging = options.Hedging;
+        var (hedges, delays) = (hedging.ShouldHandle, hedging.DelayGenerator);
+        hedging.ShouldHandle = async attempt => await hedges(attempt).ConfigureAwait(false)
+            && attempt.Context.GetRequestMessage() is { } request && SendRecord.Ensure(request).MayRepeat;
+        hedging.DelayGenerator = attempt =>
+            attempt.Context.GetRequestMessage() is { } request && SendRecord.Ensure(request).HasEffect
+                ? new(Timeout.InfiniteTimeSpan)
+                : delays?.Invoke(attempt) ?? new(hedging.Delay);
+    }
 }

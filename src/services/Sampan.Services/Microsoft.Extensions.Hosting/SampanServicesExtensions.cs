@@ -70,6 +70,7 @@ public static class SampanServicesExtensions
         if (settings.SafeRetriesOnly)
         {
             builder.Services.PostConfigureAll<HttpStandardResilienceOptions>(SafeRetries.Apply);
+            builder.Services.PostConfigureAll<HttpStandardHedgingResilienceOptions>(SafeRetries.Apply);
         }
 
         // The function that returns the tenant of a job's caller may need the services of its request.
