@@ -10,8 +10,18 @@ internal static class SurvivorFiles
     public const string Name = "--survivor";
 
     /// <summary>Returns the descriptions, and adds an error for each other file.</summary>
-    public static Survivor[] Parse(ArgumentResult result) =>
-        [.. result.Tokens.Select(token => TryRead(token.Value, result)).OfType<Survivor>()];
+    public static Survivor[] Parse(ArgumentResult result)
+    {
+        Survivor[] survivors = [.. result.Tokens.Select(token => TryRead(token.Value, result)).OfType<Survivor>()];
+        if (survivors.Length == 1 && result.Tokens is [var only])
+        {
+            // If each survivor got only its own file, each would become a cluster.
+            result.AddError(
+                $"{Name} names only '{only.Value}'; repeat it for each survivor, or omit it if there is only one.");
+        }
+
+        return survivors;
+    }
 
     private static Survivor? TryRead(string path, ArgumentResult result)
     {

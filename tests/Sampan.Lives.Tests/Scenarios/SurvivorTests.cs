@@ -76,6 +76,12 @@ public sealed class SurvivorTests(Simulator simulator)
         Assert.Contains("after a recovery", other.Call(async member => await member.Keys.PutAsync("a", "2")));
         Assert.Contains("sampan region rescue", admin.Cluster.AwaitProblem("placement"));
 
+        // `sampan status` omits that problem, because it follows from this one.
+        admin.Cluster.Do("see the advice", async member => RefusedException.Unless(
+            (await member.Core.Cluster.ReadProblemsAsync(default)).Any(one =>
+                one.Code is "unavailable" && one.Advice.StartsWith("The recovery waits", StringComparison.Ordinal)),
+            "no advice"));
+
         Assert.Contains(DataLoss.Keys, admin.CompleteRecovery(begun));
         Assert.Null(other.Call(async member => await member.Keys.PutAsync("a", "3")));
     });

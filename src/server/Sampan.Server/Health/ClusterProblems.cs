@@ -155,6 +155,8 @@ internal sealed class ClusterProblems(ClusterHealth health, Func<ulong, string> 
         var stopped = missing.Where(member => health.Members.Contains(member) && !health.Reports.ContainsKey(member));
         var advice = string.Join(", ", stopped.Select(nameOf).Order(StringComparer.Ordinal)) switch
         {
+            _ when Array.Find(health.Placement.Warnings, PlacementWarnings.IsOfRecovery) is { } waiting =>
+                $"T{PlacementWarnings.WithoutKey(waiting)[1..]}. `sampan region list` names that data.",
             { Length: > 0 } names => $"Start {names}.",
             _ when missing.Except(health.Members).Any() => "Voters were removed: see `sampan region rescue --help`.",
             _ => "Solve the problems of the members first, and read their logs.",
