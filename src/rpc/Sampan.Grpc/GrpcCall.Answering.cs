@@ -103,7 +103,11 @@ internal abstract partial class GrpcCall
         {
             throw new GrpcException(
                 GrpcStatusCode.ResourceExhausted,
-                "sampan: too many bytes of requests are under way; send fewer at a time");
+                "sampan: too many bytes of requests are under way; send fewer at a time")
+            {
+                // The handler of a stream may have got earlier messages.
+                Trailers = _handler.IsStreaming ? [] : Options.RefusalTrailers,
+            };
         }
     }
 

@@ -35,6 +35,9 @@ internal sealed record GrpcServerOptions
     /// </summary>
     public bool HasClientNames { get; init; } = true;
 
+    /// <summary>The trailers of a call that a limit refuses before its handler runs.</summary>
+    public IReadOnlyList<KeyValuePair<string, string>> RefusalTrailers { get; init; } = [];
+
     /// <summary>The maximum number of concurrent calls. Further ones are answered with RESOURCE_EXHAUSTED.</summary>
     public int CallsMax { get; init; } = 1 << 16;
 

@@ -109,14 +109,15 @@ public sealed class UnfinishedBodiesTests
     [Fact]
     public async Task One_call_too_many_is_refused_and_the_next_may_come()
     {
-        await using var server = await ParrotServer.StartEchoAsync(limits: _limits with { CallsMax = 2 });
+        await using var server = await ParrotServer.StartEchoAsync(
+            limits: _limits with { CallsMax = 2, RefusalTrailers = [new("outcome", "none")] });
         await using var connection = await Http2Connection.OpenAsync(server.Address);
         await connection.SendHeadersAsync(1, Http2Connection.CallHeaders("Say"));
         await connection.SendHeadersAsync(3, Http2Connection.CallHeaders("Chat"));
         await connection.PingAsync();
         await connection.SendHeadersAsync(5, Http2Connection.CallHeaders("Say"));
         var refused = await connection.ReadAnswerAsync(5);
-        Assert.Equal("8", refused.Headers["grpc-status"]);
+        Assert.Equal(("8", "none"), (refused.Headers["grpc-status"], refused.Headers["outcome"]));
         await connection.SendMessageAsync(1, []);
         await connection.ReadAnswerAsync(1);
         for (var stream = 7; stream < 47; stream += 4)

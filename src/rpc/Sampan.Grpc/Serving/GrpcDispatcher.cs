@@ -100,6 +100,11 @@ internal sealed class GrpcDispatcher
 
         if (RefusalOf(request) is { } refusal)
         {
+            foreach (var (name, value) in refusal.Trailers)
+            {
+                http.Response.Headers[name] = value;
+            }
+
             return Answer(http, refusal.Code, refusal.Message);
         }
 
@@ -124,8 +129,11 @@ internal sealed class GrpcDispatcher
         return handler;
     }
 
-    private static GrpcException TooManyCalls() =>
-        new(GrpcStatusCode.ResourceExhausted, "sampan: too many calls are under way; make fewer at a time");
+    private GrpcException TooManyCalls() =>
+        new(GrpcStatusCode.ResourceExhausted, "sampan: too many calls are under way; make fewer at a time")
+        {
+            Trailers = Options.RefusalTrailers,
+        };
 
     private Task InvokeJsonAsync(HttpContext http, JsonMethod method)
     {

@@ -3,8 +3,10 @@ using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
+using Sampan.Answers;
 using Sampan.Etcd;
 using Sampan.Grpc;
+using Sampan.Server.KeyValues;
 using Sampan.Server.Page;
 using Sampan.Server.Parts;
 
@@ -71,6 +73,7 @@ internal static class ClientPort
         {
             ReceiveBytesMax = options.RequestBytesMax + ReceiveOverheadBytes,
             HasClientNames = options.AreCertificatesUsers,
+            RefusalTrailers = new FailedCall(ClientLimits.Refuse(string.Empty)).Trailers,
         };
         if (page is not null)
         {
