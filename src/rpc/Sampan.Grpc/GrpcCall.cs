@@ -63,6 +63,24 @@ internal abstract partial class GrpcCall
     public DateTimeOffset? Deadline { get; }
 
     /// <summary>
+    /// How long the client waits for the answer; null if it has not said. The header <c>sampan-timeout</c> states that
+    /// as <c>grpc-timeout</c> does, but costs no timer.
+    /// </summary>
+    public TimeSpan? TimeLimit
+    {
+        get
+        {
+            if (Http.Request.Headers.TryGetValue("sampan-timeout", out var text)
+                && GrpcTimeout.TryParse(text.ToString(), out var limit))
+            {
+                return limit;
+            }
+
+            return Deadline is null ? null : _wait;
+        }
+    }
+
+    /// <summary>
     /// Canceled when the client cancels the call, its connection breaks or the deadline passes. For streaming calls,
     /// also when the server stops.
     /// </summary>

@@ -47,6 +47,30 @@ public sealed class WriteGateTests
     }
 
     [Fact]
+    public async Task Few_large_writes_are_recognized_as_soon_as_many_small_ones()
+    {
+        var store = new GatedStore { SizeBytes = 20_000, Capacity = 1 };
+
+        await store.RunAsync(4000, () => store.Send("flood", 2));
+
+        Assert.All(store.Ended.Where(write => write.SentMs >= 2500), write => Assert.InRange(write.LatencyMs, 0, 150));
+        Assert.All(store.Ended, write => Assert.InRange(write.LatencyMs, 0, 1500));
+    }
+
+    [Fact]
+    public async Task A_write_is_applied_or_refused_before_its_client_gives_up()
+    {
+        var store = new GatedStore { TimeLimit = TimeSpan.FromSeconds(5.0 / 3) };
+        store.Send("a", 4000);
+
+        await store.RunAsync(3000);
+
+        Assert.Equal(0, store.Open);
+        Assert.InRange(store.Ended.Count(write => write.IsApplied), 1000, 3999);
+        Assert.All(store.Ended, write => Assert.InRange(write.LatencyMs, 0, 1000));
+    }
+
+    [Fact]
     public async Task Many_callers_that_wait_for_their_answers_are_not_refused()
     {
         var store = new GatedStore();

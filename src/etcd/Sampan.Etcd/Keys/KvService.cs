@@ -96,7 +96,7 @@ internal sealed class KvService
         EtcdCommandKind kind, ReadOnlyMemory<byte> bytes, long costBytes, GrpcCall call)
     {
         _requests.CheckSize(bytes);
-        using var ticket = await _writes.EnterAsync(call.Connection, bytes.Length, call.Cancellation)
+        using var ticket = await _writes.EnterAsync(WriteCaller.Of(call), bytes.Length, call.Cancellation)
             .ConfigureAwait(false) ?? throw EtcdErrors.TooManyRequests;
         if (costBytes > 0)
         {

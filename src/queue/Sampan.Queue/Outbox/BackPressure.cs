@@ -14,7 +14,7 @@ internal sealed class BackPressure(TimeProvider time)
     public static readonly TimeSpan Validity = TimeSpan.FromSeconds(1);
 
     // A refusal must come before the caller's time limit, which would make the outcome unknown.
-    private static readonly TimeSpan _patience = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan _patience = TimeSpan.FromSeconds(1);
 
     private readonly ChangeSignal _changed = new();
 
@@ -80,7 +80,7 @@ internal sealed class BackPressure(TimeProvider time)
                 throw Refuse(messages, RaftErrorCode.Busy, "writes send messages faster than their topics store them");
             }
 
-            await ChangeSignal.WaitAsync(next, Validity, time, cancellation).ConfigureAwait(false);
+            await ChangeSignal.WaitAsync(next, Validity / 4, time, cancellation).ConfigureAwait(false);
         }
     }
 

@@ -48,7 +48,7 @@ internal sealed partial class GroupChannel
         }
 
         using var timeout = new CancellationTokenSource(_attemptTimeout, _time);
-        using var call = endpoint.Client.ProposeRun(request, endpoint.OptionsFor(timeout.Token));
+        using var call = endpoint.Client.ProposeRun(request, endpoint.OptionsFor(_attemptTimeout, timeout.Token));
         try
         {
             await ReceiveAsync(call.ResponseStream, run, endpoint).ConfigureAwait(false);

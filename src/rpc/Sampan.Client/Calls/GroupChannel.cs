@@ -190,7 +190,7 @@ internal sealed partial class GroupChannel : IGroupChannel
                 async endpoint =>
                 {
                     call?.Dispose();
-                    call = begin(endpoint.Client, endpoint.OptionsFor(cancellation));
+                    call = begin(endpoint.Client, endpoint.OptionsFor(Timeout.InfiniteTimeSpan, cancellation));
                     await MoveNextAsync(endpoint, call, cancellation).ConfigureAwait(false);
                     return endpoint;
                 },
@@ -309,7 +309,7 @@ internal sealed partial class GroupChannel : IGroupChannel
     {
         using var timeout = new CancellationTokenSource(limit, _time);
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellation);
-        using var call = send(endpoint, request, endpoint.OptionsFor(ended.Token));
+        using var call = send(endpoint, request, endpoint.OptionsFor(limit, ended.Token));
         try
         {
             var response = await call.ResponseAsync.ConfigureAwait(false);

@@ -104,7 +104,8 @@ internal sealed class MemberAddresses(StoreEndpoint[] given, SampanClientOptions
     private async Task<AddressesResponse> AskAsync(StoreEndpoint endpoint)
     {
         using var limit = new CancellationTokenSource(options.RequestTimeout, time);
-        using var call = endpoint.Client.AddressesAsync(new AddressesRequest(), endpoint.OptionsFor(limit.Token));
+        using var call = endpoint.Client.AddressesAsync(
+            new AddressesRequest(), endpoint.OptionsFor(options.RequestTimeout, limit.Token));
         return await call.ResponseAsync.ConfigureAwait(false);
     }
 

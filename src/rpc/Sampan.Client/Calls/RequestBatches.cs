@@ -86,7 +86,7 @@ internal sealed class RequestBatches(StoreEndpoint endpoint, Func<TimeSpan> getT
     {
         var timeout = getTimeout();
         using var limit = new CancellationTokenSource(timeout, time);
-        using var call = endpoint.Client.Batch(batch.Request, endpoint.OptionsFor(limit.Token));
+        using var call = endpoint.Client.Batch(batch.Request, endpoint.OptionsFor(timeout, limit.Token));
         try
         {
             while (await call.ResponseStream.MoveNext(CancellationToken.None).ConfigureAwait(false))

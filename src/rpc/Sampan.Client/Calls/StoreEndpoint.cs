@@ -14,17 +14,23 @@ internal sealed class StoreEndpoint(string address, Groups.GroupsClient client, 
     public Groups.GroupsClient Client { get; } = client;
 
     /// <summary>The options of a call. The store continues the caller's trace.</summary>
-    public CallOptions OptionsFor(CancellationToken ended)
+    /// <param name="limit">When the caller gives up, or infinite. An overloaded member refuses a write earlier.</param>
+    /// <param name="ended">Cancels the call.</param>
+    public CallOptions OptionsFor(TimeSpan limit, CancellationToken ended)
     {
-        if (Activity.Current is not { IdFormat: ActivityIdFormat.W3C } span || headers?.Get("traceparent") is not null)
+        Metadata all = [.. headers ?? []];
+        if (limit > TimeSpan.Zero)
         {
-            return new(headers, cancellationToken: ended);
+            all.Add("sampan-timeout", FormattableString.Invariant($"{(long)limit.TotalMilliseconds}m"));
         }
 
-        Metadata traced = [.. headers ?? []];
-        DistributedContextPropagator.Current.Inject(
-            span, traced, static (carrier, name, value) => (carrier as Metadata)?.Add(name, value));
-        return new(traced, cancellationToken: ended);
+        if (Activity.Current is { IdFormat: ActivityIdFormat.W3C } span && all.Get("traceparent") is null)
+        {
+            DistributedContextPropagator.Current.Inject(
+                span, all, static (carrier, name, value) => (carrier as Metadata)?.Add(name, value));
+        }
+
+        return new(all, cancellationToken: ended);
     }
 
     /// <summary>When it last answered that it has no method for runs; 0 if it never has.</summary>

@@ -12,26 +12,44 @@ internal static class OverloadRules
     private const int BurstWrites = 1024;
     private const int BehindTicks = 6;
 
-    // With three endpoints, a .NET client gives up an attempt after a third of its time limit of 10 seconds.
-    private const int WorkingWaitTicks = 10;
+    private const int GrowingWaitTicks = 3;
+    private const int PatienceTicksMin = 2;
+    private const int PatienceTicksMax = 10;
 
     private const long ShareBytesMin = 8 * 1024;
 
     /// <summary>The time between two ticks of a gate.</summary>
     public static TimeSpan Tick => TimeSpan.FromMilliseconds(250);
 
-    /// <summary>Whether more writes have arrived between two ticks than a working store could take.</summary>
-    public static bool IsFallingBehind(GateState before, GateState now) =>
-        now.Waiting > before.Waiting
-        && now.Finished > before.Finished
-        && now.WindowBytes < before.WindowBytes / 4 * 5;
+    /// <summary>
+    /// Returns for how many ticks a write may wait in front of a working store. It must still have time to commit
+    /// before its client gives up, and then knows no outcome.
+    /// </summary>
+    public static int PatienceOf(TimeSpan? timeLimit) => timeLimit is { } limit
+        ? (int)Math.Clamp(limit / Tick / 2, PatienceTicksMin, PatienceTicksMax)
+        : PatienceTicksMax;
+
+    /// <summary>
+    /// Counts the ticks in a row in which more writes have arrived than a working store could take. A tick without a
+    /// finished write says nothing.
+    /// </summary>
+    public static int CountBehind(int behindTicks, GateState before, GateState now)
+    {
+        if (now.Waiting > 0 && now.Finished == before.Finished)
+        {
+            return behindTicks;
+        }
+
+        return now.Waiting > before.Waiting && now.WindowBytes < before.WindowBytes / 4 * 5 ? behindTicks + 1 : 0;
+    }
 
     /// <summary>Whether the store is overloaded.</summary>
     /// <param name="waiting">The number of waiting writes.</param>
-    /// <param name="behindTicks">For how many ticks in a row the store has fallen behind.</param>
+    /// <param name="behindTicks">The result of <see cref="CountBehind"/>.</param>
     /// <param name="workingTicks">In how many ticks the store has finished writes while the oldest one waited.</param>
-    public static bool IsOverloaded(int waiting, int behindTicks, long workingTicks) =>
-        workingTicks >= WorkingWaitTicks || (waiting > BurstWrites && behindTicks >= BehindTicks);
+    /// <param name="isOneLate">Whether a write has used up its <see cref="PatienceOf"/>.</param>
+    public static bool IsOverloaded(int waiting, int behindTicks, long workingTicks, bool isOneLate) =>
+        isOneLate || (behindTicks >= BehindTicks && (waiting > BurstWrites || workingTicks >= GrowingWaitTicks));
 
     /// <summary>Returns the waiting bytes at which a connection's next write is refused during an overload.</summary>
     public static long ShareOf(long windowBytes, int connections) =>

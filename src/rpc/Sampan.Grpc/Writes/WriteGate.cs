@@ -62,9 +62,13 @@ internal sealed class WriteGate(ByteBudget memory, TimeProvider time)
     }
 
     /// <summary>Waits until a write may be proposed. Returns null if it is refused.</summary>
-    public ValueTask<WriteTicket?> EnterAsync(string connection, int sizeBytes, CancellationToken cancellation)
+    public ValueTask<WriteTicket?> EnterAsync(WriteCaller caller, int sizeBytes, CancellationToken cancellation)
     {
-        var ticket = new WriteTicket(this, connection, WriteBytes + sizeBytes);
+        var connection = caller.Connection;
+        var ticket = new WriteTicket(this, connection, WriteBytes + sizeBytes)
+        {
+            PatienceTicks = OverloadRules.PatienceOf(caller.TimeLimit),
+        };
         lock (_gate)
         {
             if (_waiting == 0 && HasRoomFor(ticket))
@@ -237,7 +241,7 @@ internal sealed class WriteGate(ByteBudget memory, TimeProvider time)
             _timer?.Dispose();
             _timer = null;
             var now = new GateState(_waiting, _finished, _window.Bytes);
-            _behindTicks = OverloadRules.IsFallingBehind(_before, now) ? _behindTicks + 1 : 0;
+            _behindTicks = OverloadRules.CountBehind(_behindTicks, _before, now);
             _ticks.All++;
             _ticks.Working += now.Finished > _before.Finished ? 1 : 0;
             _before = now;
@@ -245,12 +249,14 @@ internal sealed class WriteGate(ByteBudget memory, TimeProvider time)
 
             var waiting = _turns.SelectMany(line => line.Tickets).ToList();
             var workingTicks = waiting.Select(one => _ticks.Working - one.BeginTicks.Working).DefaultIfEmpty().Max();
-            foreach (var late in waiting.Where(one => _ticks.All - one.BeginTicks.All >= OverloadRules.WaitTicks))
+            var late = waiting.FindAll(one => _ticks.Working - one.BeginTicks.Working >= one.PatienceTicks);
+            var abandoned = waiting.Where(one => _ticks.All - one.BeginTicks.All >= OverloadRules.WaitTicks);
+            foreach (var ticket in late.Concat(abandoned))
             {
-                EndWait(late, isAdmitted: false);
+                EndWait(ticket, isAdmitted: false);
             }
 
-            if (OverloadRules.IsOverloaded(_waiting, _behindTicks, workingTicks))
+            if (OverloadRules.IsOverloaded(_waiting, _behindTicks, workingTicks, isOneLate: late.Count > 0))
             {
                 BeginOverload();
             }

@@ -17,6 +17,8 @@ internal sealed class WriteTicket : IDisposable
 
     internal long CostBytes { get; }
 
+    internal int PatienceTicks { get; init; }
+
     // In the queue of the connection, or among the writes in the window. The lock of the gate guards the rest.
     internal LinkedListNode<WriteTicket> Place { get; }
 

@@ -8,10 +8,10 @@ using Sampan.Sessions;
 namespace Sampan.Server.KeyValues;
 
 /// <summary>Passes one request of a client to a group, within the <see cref="ClientLimits"/>.</summary>
-internal sealed class ClientChannel(IGroupChannel group, ResponseLease response, string connection, WriteGate gate)
+internal sealed class ClientChannel(IGroupChannel group, ResponseLease response, WriteCaller caller, WriteGate gate)
     : IGroupChannel
 {
-    private readonly ClientLimits _limits = new(response, connection);
+    private readonly ClientLimits _limits = new(response, caller);
 
     /// <inheritdoc/>
     public async ValueTask<ReadOnlyMemory<byte>> ProposeAsync(

@@ -10,8 +10,8 @@ namespace Sampan.Server.KeyValues;
 /// <see cref="RaftException"/> with <see cref="RaftErrorCode.Busy"/>.
 /// </summary>
 /// <param name="response">The reservation for the response.</param>
-/// <param name="connection">The ID of the client's connection.</param>
-internal readonly struct ClientLimits(ResponseLease response, string connection)
+/// <param name="caller">The client.</param>
+internal readonly struct ClientLimits(ResponseLease response, WriteCaller caller)
 {
     /// <summary>Runs a read, which may be repeated.</summary>
     public async Task<T> ReadAsync<T>(
@@ -32,7 +32,7 @@ internal readonly struct ClientLimits(ResponseLease response, string connection)
 
     /// <summary>Waits until a write may be proposed.</summary>
     public async ValueTask<WriteTicket> EnterAsync(WriteGate gate, int sizeBytes, CancellationToken cancellation) =>
-        await gate.EnterAsync(connection, sizeBytes, cancellation).ConfigureAwait(false)
+        await gate.EnterAsync(caller, sizeBytes, cancellation).ConfigureAwait(false)
             ?? throw Refuse(WriteGate.Refusal);
 
     /// <summary>Returns the failure of a request that had no effect.</summary>

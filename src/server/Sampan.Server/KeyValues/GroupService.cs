@@ -119,8 +119,8 @@ internal sealed class GroupService(
         return isLast ? Task.CompletedTask : responses.FlushAsync().AsTask();
     }
 
-    private ClientChannel Open(GroupId group, ResponseLease response, string connection) =>
-        new(requests.Open(group), response, connection, _gates[group.Value % (ulong)_gates.Length]);
+    private ClientChannel Open(GroupId group, ResponseLease response, WriteCaller caller) =>
+        new(requests.Open(group), response, caller, _gates[group.Value % (ulong)_gates.Length]);
 
     private async Task<ProposeResponse> ProposeAsync(GroupId group, ProposeRequest request, GrpcCall call)
     {
@@ -129,7 +129,7 @@ internal sealed class GroupService(
         request.Command = cipher?.Decrypt(request.Group, request.Command) ?? request.Command;
         Receive(call, user, group, request.Command.Memory);
         var response = await requests
-            .ProposeAsync(request, id => Open(id, call.Response, call.Connection), call.Cancellation)
+            .ProposeAsync(request, id => Open(id, call.Response, WriteCaller.Of(call)), call.Cancellation)
             .ConfigureAwait(false);
         response.Result = KeyRights.Cut(user, request.Group, request.Command, response.Result);
         response.Result = cipher?.Encrypt(request.Group, response.Result) ?? response.Result;
@@ -140,7 +140,7 @@ internal sealed class GroupService(
     {
         var user = rights.Check(call, group, request.Query.Memory, isCommand: false);
         var response = await requests
-            .ReadAsync(request, id => Open(id, call.Response, call.Connection), call.Cancellation)
+            .ReadAsync(request, id => Open(id, call.Response, WriteCaller.Of(call)), call.Cancellation)
             .ConfigureAwait(false);
         response.Answer = KeyRights.Cut(user, request.Group, request.Query, response.Answer);
         return response;
@@ -183,6 +183,7 @@ internal sealed class GroupService(
     {
         var request = await messages.ReadAsync().ConfigureAwait(false) ?? new BatchRequest();
         var user = KeyRights.LimitedUserOf(call);
+        var caller = WriteCaller.Of(call);
         var leases = new ResponseLease?[request.Items.Count];
         try
         {
@@ -199,7 +200,7 @@ internal sealed class GroupService(
                 request,
                 item => rights.AuditDenial(
                     call, user, rights.ObjectionTo(user, new(item.Group), item.Request.Memory, !item.IsQuery)),
-                (item, group) => Open(group, leases[item] = call.OpenLease(), call.Connection),
+                (item, group) => Open(group, leases[item] = call.OpenLease(), caller),
                 async (response, isLast) =>
                 {
                     await SendAsync(responses, Protect(response, request, user, cipher), isLast).ConfigureAwait(false);

@@ -45,7 +45,7 @@ internal sealed class KvService(KeyValueRequests requests, KeyRights rights, Wri
 
     private static Task<TResponse> ReadAsync<TResponse>(GrpcCall call, int expectedBytes, Func<Task<TResponse>> read)
         where TResponse : class, IMessage =>
-        new ClientLimits(call.Response, call.Connection)
+        new ClientLimits(call.Response, WriteCaller.Of(call))
             .ReadAsync(expectedBytes, read, static response => response.CalculateSize(), call.Cancellation);
 
     private static GrpcException Convert(RaftException failure) =>
@@ -53,7 +53,7 @@ internal sealed class KvService(KeyValueRequests requests, KeyRights rights, Wri
 
     private async Task<WriteResponse> WriteAsync(WriteRequest request, GrpcCall call, CancellationToken ended)
     {
-        var limits = new ClientLimits(call.Response, call.Connection);
+        var limits = new ClientLimits(call.Response, WriteCaller.Of(call));
         await limits.ExpectValuesAsync(request.Operations.Count(one => one.ReturnPrevious), ended)
             .ConfigureAwait(false);
         using var ticket = await limits.EnterAsync(writes, request.CalculateSize(), ended).ConfigureAwait(false);

@@ -27,6 +27,15 @@ internal sealed class GatedStore
     /// <summary>What each write takes at least.</summary>
     public int SyncMs { get; set; } = StepMs;
 
+    /// <summary>How long the clients wait for an answer.</summary>
+    public TimeSpan? TimeLimit { get; init; }
+
+    /// <summary>The size of each write.</summary>
+    public int SizeBytes { get; init; } = 100;
+
+    /// <summary>The writes that this store can apply in a step.</summary>
+    public int Capacity { get; init; } = WritesPerStep;
+
     /// <summary>The number of writes that have not ended.</summary>
     public int Open => _waiting.Count + _running.Count;
 
@@ -38,7 +47,8 @@ internal sealed class GatedStore
     {
         for (var i = 0; i < writes; i++)
         {
-            _waiting.Add((client, NowMs, _gate.EnterAsync(client, sizeBytes: 100, CancellationToken.None).AsTask()));
+            var ticket = _gate.EnterAsync(new(client, TimeLimit), SizeBytes, CancellationToken.None);
+            _waiting.Add((client, NowMs, ticket.AsTask()));
         }
     }
 
@@ -51,7 +61,7 @@ internal sealed class GatedStore
             await CollectAsync();
             NowMs += StepMs;
             _time.Advance(TimeSpan.FromMilliseconds(StepMs));
-            for (var i = 0; i < WritesPerStep && _running.TryPeek(out var write) && IsSynced(write.AdmittedMs); i++)
+            for (var i = 0; i < Capacity && _running.TryPeek(out var write) && IsSynced(write.AdmittedMs); i++)
             {
                 _running.Dequeue().Ticket.Succeed();
                 Ended.Add((write.Client, write.SentMs, NowMs - write.SentMs, IsApplied: true));

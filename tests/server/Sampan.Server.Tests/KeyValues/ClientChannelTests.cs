@@ -48,7 +48,8 @@ public sealed class ClientChannelTests
         Assert.Equal((RaftErrorCode.Busy, RequestOutcome.NotApplied), (refusal.Code, refusal.Outcome));
     }
 
-    private ClientChannel Open() => new(_group, new ResponseLease(_budget, "a", connection: null), "a", _gate);
+    private ClientChannel Open() =>
+        new(_group, new ResponseLease(_budget, "a", connection: null), new("a", TimeLimit: null), _gate);
 
     // Applies no command, and answers each query with 1 MiB.
     private sealed class HangingGroup : IGroupChannel

@@ -1,0 +1,10 @@
+namespace Sampan.Grpc.Writes;
+
+/// <summary>What a <see cref="WriteGate"/> knows of the client of a write.</summary>
+/// <param name="Connection">The ID of its connection.</param>
+/// <param name="TimeLimit">How long it waits for the answer; null if it has not said.</param>
+internal readonly record struct WriteCaller(string Connection, TimeSpan? TimeLimit)
+{
+    /// <summary>Returns the client of a call.</summary>
+    public static WriteCaller Of(GrpcCall call) => new(call.Connection, call.TimeLimit);
+}
