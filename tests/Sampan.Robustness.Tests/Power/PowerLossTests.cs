@@ -14,10 +14,10 @@ namespace Sampan.Robustness.Tests.Power;
 /// power failures for each kind of file system (eng/faults/power does this), and SAMPAN_SEED selects their times.
 /// </summary>
 [Collection(MemberCluster.TestsName)]
-[Trait("Part", "power")]
+[Trait("Level", "Nightly"), Trait("Part", "power")]
 public sealed class PowerLossTests
 {
-    private const int DefaultCuts = 7;
+    private const int DefaultCuts = 10;
     private const int CutsOfCluster = 7;
 
     private static readonly PowerFailurePoint[] _order =
@@ -38,7 +38,6 @@ public sealed class PowerLossTests
     public Task What_was_acknowledged_survives_power_cuts_on_ext4() => RunAsync("ext4");
 
     [PowerFact("xfs")]
-    [Trait("Level", "Nightly"), Trait("Part", "power")]
     public Task What_was_acknowledged_survives_power_cuts_on_xfs() => RunAsync("xfs");
 
     private async Task RunAsync(string kind)

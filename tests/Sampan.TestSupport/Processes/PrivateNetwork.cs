@@ -13,6 +13,9 @@ public static class PrivateNetwork
     /// <summary>The argument with which this program only calls <see cref="EnableLoopback"/>.</summary>
     public const string LoopbackOption = "--enable-loopback";
 
+    // The ports of stored clusters are below this range. Otherwise an outgoing connection could take one of them.
+    private const string LocalPorts = "(echo 50000 60999 > /proc/sys/net/ipv4/ip_local_port_range) 2> /dev/null";
+
     // The limit only ends a program that hangs.
     private static readonly TimeSpan _limit = TimeSpan.FromMinutes(10);
 
@@ -37,7 +40,8 @@ public static class PrivateNetwork
         string[][] namespaces = [["unshare", "--net"], ["unshare", "--map-root-user", "--net"]];
         foreach (var prefix in namespaces)
         {
-            string[] inNamespace = [.. prefix, "sh", "-c", $"\"$0\" {LoopbackOption} && exec \"$@\"", _self];
+            var script = $"{LocalPorts}; \"$0\" {LoopbackOption} && exec \"$@\"";
+            string[] inNamespace = [.. prefix, "sh", "-c", script, _self];
             if (await CanRunAsync([.. inNamespace, "true"]))
             {
                 return await StartAsync([.. inNamespace, .. command]);

@@ -8,6 +8,7 @@ namespace Sampan.Clients.Tests;
 /// Tests users, roles and permissions with etcdctl. If etcd is installed, both servers must give the same answers.
 /// </summary>
 [Collection("One cluster at a time")]
+[Trait("Level", "Nightly"), Trait("Part", "clients")]
 public sealed class AuthTests
 {
     private const string Root = "--user root:secret ";

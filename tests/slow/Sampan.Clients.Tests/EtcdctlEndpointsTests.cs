@@ -10,6 +10,7 @@ namespace Sampan.Clients.Tests;
 /// the authority header of the calls. The output must be the same as with etcd.
 /// </summary>
 [Collection("One cluster at a time")]
+[Trait("Level", "Nightly"), Trait("Part", "clients")]
 public sealed partial class EtcdctlEndpointsTests
 {
     // {0}, {1} and {2} are the addresses of the members.

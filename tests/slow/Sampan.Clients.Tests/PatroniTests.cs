@@ -11,6 +11,7 @@ namespace Sampan.Clients.Tests;
 /// the JSON gateway, or sessions and keys of Consul's API.
 /// </summary>
 [Collection("One cluster at a time")]
+[Trait("Level", "Nightly"), Trait("Part", "clients")]
 public sealed class PatroniTests
 {
     private const string Folder = "/service/demo/";

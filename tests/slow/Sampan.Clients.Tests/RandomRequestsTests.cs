@@ -15,6 +15,7 @@ namespace Sampan.Clients.Tests;
 /// SAMPAN_SEED selects others.
 /// </summary>
 [Collection("One cluster at a time")]
+[Trait("Level", "Nightly"), Trait("Part", "clients")]
 public sealed class RandomRequestsTests
 {
     private static readonly int Requests = Setting("SAMPAN_FUZZ", 3_000);

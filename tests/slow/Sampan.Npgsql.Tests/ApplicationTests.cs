@@ -19,6 +19,7 @@ namespace Sampan.Npgsql.Tests;
 
 /// <summary>Purpose: tenants, a saga, the outbox, a handler and the cache work together, as one user.</summary>
 [Collection(Site.Name)]
+[Trait("Level", "Nightly"), Trait("Part", "services")]
 public sealed class ApplicationTests(Site site) : IDisposable
 {
     private static readonly TimeSpan _limit = TimeSpan.FromMinutes(3);

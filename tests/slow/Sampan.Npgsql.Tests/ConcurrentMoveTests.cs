@@ -6,6 +6,7 @@ namespace Sampan.Npgsql.Tests;
 
 /// <summary>Tests moves that meet other moves, transactions and locks.</summary>
 [Collection(Site.Name)]
+[Trait("Level", "Nightly"), Trait("Part", "services")]
 public sealed class ConcurrentMoveTests(Site site)
 {
     [PostgresFact]

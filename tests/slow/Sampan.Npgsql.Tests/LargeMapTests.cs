@@ -12,6 +12,7 @@ namespace Sampan.Npgsql.Tests;
 
 /// <summary>Purpose: the change of one tenant stores little, and each reader gets the whole map or an error.</summary>
 [Collection(Site.Name)]
+[Trait("Level", "Nightly"), Trait("Part", "services")]
 public sealed class LargeMapTests(Site site)
 {
     [PostgresFact]

@@ -6,6 +6,7 @@ namespace Sampan.Npgsql.Tests;
 
 /// <summary>Tests that a move is refused before it changes anything.</summary>
 [Collection(Site.Name)]
+[Trait("Level", "Nightly"), Trait("Part", "services")]
 public sealed class MoveCheckTests(Site site)
 {
     [PostgresFact]

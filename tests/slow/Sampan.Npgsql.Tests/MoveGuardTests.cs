@@ -10,7 +10,7 @@ namespace Sampan.Npgsql.Tests;
 
 /// <summary>Tests what a move does with secrets, unusual names, certificates, and unexpected errors.</summary>
 [Collection(Site.Name)]
-[Trait("Level", "Slow")]
+[Trait("Level", "Nightly"), Trait("Part", "services")]
 public sealed class MoveGuardTests(Site site)
 {
     [PostgresFact]

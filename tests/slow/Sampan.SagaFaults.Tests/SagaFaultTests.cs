@@ -12,7 +12,7 @@ namespace Sampan.SagaFaults.Tests;
 /// paused. People get a message when an alarm begins, and one when it is over.
 /// </summary>
 [Collection(MemberCluster.TestsName)]
-[Trait("Part", "kills")]
+[Trait("Level", "Nightly"), Trait("Part", "kills")]
 public sealed class SagaFaultTests(ITestOutputHelper output)
 {
     // SAMPAN_ROUNDS=12 runs all of them.

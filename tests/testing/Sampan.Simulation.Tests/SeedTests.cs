@@ -71,7 +71,7 @@ public sealed class SeedTests
         EtcdSeedsMax, seed => new SimulationOptions { Seed = seed, Workload = SimulatedWorkload.Leases });
 
     [Fact]
-    [Trait("Level", "Slow")]
+    [Trait("Level", "Nightly"), Trait("Part", "seeds")]
     public void Sagas_have_all_effects_or_none_and_their_alarms_arrive() => RunAll(
         SagaSeedsMax, seed => new SimulationOptions { Seed = seed, Workload = SimulatedWorkload.Sagas });
 
@@ -86,7 +86,7 @@ public sealed class SeedTests
         RareSituation.RestoredUndoneSaga, new() { Seed = 14, Workload = SimulatedWorkload.Sagas }, SagaSeedsMax);
 
     [Fact]
-    [Trait("Level", "Slow")]
+    [Trait("Level", "Nightly"), Trait("Part", "seeds")]
     public void Each_key_has_one_owner_while_keys_move_between_regions()
     {
         var total = RunAll(
@@ -95,9 +95,9 @@ public sealed class SeedTests
         Assert.True(total.Backups > 0 && total.Expiries > 0, $"{total.Backups} backups, {total.Expiries} expiries");
     }
 
-    /// <summary>The nightly seeds also reach the fence, which needs too many seeds for this level.</summary>
+    /// <summary>The fence needs too many seeds, so only the longer runs reach it.</summary>
     [Fact]
-    [Trait("Level", "Slow")]
+    [Trait("Level", "Nightly"), Trait("Part", "seeds")]
     public void Writes_across_regions_stay_atomic_in_each_situation()
     {
         var missing = Enum.GetNames<TransactionEvent>().ToList();
@@ -159,7 +159,7 @@ public sealed class SeedTests
     }
 
     [Fact]
-    [Trait("Level", "Slow")]
+    [Trait("Level", "Nightly"), Trait("Part", "seeds")]
     public void A_hundred_groups_on_three_stores_keep_every_promise()
     {
         var options = new SimulationOptions

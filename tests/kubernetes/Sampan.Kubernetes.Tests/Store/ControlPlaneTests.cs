@@ -5,6 +5,7 @@ using Sampan.Kubernetes.Tests.Fixture;
 namespace Sampan.Kubernetes.Tests.Store;
 
 /// <summary>The API server, the controller manager and the scheduler keep their objects in Sampan.</summary>
+[Trait("Level", "Nightly"), Trait("Part", "chart")]
 public sealed class ControlPlaneTests
 {
     private const string Maps = "/api/v1/namespaces/default/configmaps";

@@ -131,7 +131,9 @@ public sealed partial class QueueLossTests : IAsyncLifetime
         var done = await CommandRun.OfAsync("recover", _options[0].DataPath, "--give-up-others");
         Assert.Contains("If no survivor has a replica of a region", done.Output, StringComparison.Ordinal);
         await StartAsync(0);
-        await Poll.UntilContainsAsync("has a copy: the partitions gone-0.", () => RunAsync("region rescue --dry-run"));
+
+        // The keys are named too, unless the survivor is one of their three voters.
+        await Poll.UntilContainsAsync("the partitions gone-0.", () => RunAsync("region rescue --dry-run"));
         await RunAsync("region rescue");
 
         await SendAsync(producer, _orders, "c");

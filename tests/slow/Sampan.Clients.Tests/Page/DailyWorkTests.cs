@@ -5,6 +5,7 @@ namespace Sampan.Clients.Tests.Page;
 
 /// <summary>Does a team's work with a real application in a browser, as a user who is not root.</summary>
 [Collection("One cluster at a time")]
+[Trait("Level", "Nightly"), Trait("Part", "clients")]
 public sealed class DailyWorkTests
 {
     private static readonly string[] _parts =

@@ -8,6 +8,7 @@ namespace Sampan.Npgsql.Tests.Proxies;
 
 /// <summary>Purpose: clients of a real PgBouncer wait during a move, and never wait for one that has failed.</summary>
 [Collection(Site.Name)]
+[Trait("Level", "Nightly"), Trait("Part", "services")]
 public sealed class PgBouncerTests(Site site, Xunit.Abstractions.ITestOutputHelper output)
 {
     private const string Count = "SELECT count(*) FROM payment";
