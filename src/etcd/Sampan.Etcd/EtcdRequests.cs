@@ -8,9 +8,9 @@ using Sampan.Etcd.Maintenance;
 using Sampan.Etcd.Users;
 using Sampan.Grpc;
 using Sampan.Grpc.Responses;
-using Sampan.Grpc.Writes;
 using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
+using Sampan.MultiRaft.Abstractions.Writes;
 using Sampan.Protocol.Etcd;
 
 namespace Sampan.Etcd;

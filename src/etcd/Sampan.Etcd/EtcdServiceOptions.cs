@@ -1,8 +1,8 @@
 using System.Security.Cryptography;
 using Sampan.Etcd.Users;
 using Sampan.Grpc;
-using Sampan.Grpc.Writes;
 using Sampan.Model;
+using Sampan.MultiRaft.Abstractions.Writes;
 
 namespace Sampan.Etcd;
 
@@ -69,8 +69,7 @@ internal sealed record EtcdServiceOptions
     public long QuotaBytes { get; init; } = 2L * 1024 * 1024 * 1024;
 
     /// <summary>Limits the memory of the writes that wait at a gate, together with the member's other gates.</summary>
-    public ByteBudget WaitingWrites { get; init; } =
-        new() { TotalMax = WriteGate.WaitingBytesMax, ConnectionMax = WriteGate.WaitingBytesMax };
+    public WaitingMemory WaitingWrites { get; init; } = new(WriteGate.WaitingBytesMax);
 
     /// <summary>
     /// The minimum time to live of a lease in seconds. Clients need it to find a new leader. etcd's is one and a half

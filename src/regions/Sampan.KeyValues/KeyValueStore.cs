@@ -3,6 +3,7 @@ using System.Diagnostics;
 using System.Runtime.CompilerServices;
 using Sampan.Ambient;
 using Sampan.MultiRaft.Abstractions;
+using Sampan.MultiRaft.Abstractions.Writes;
 using Sampan.Placement.Rules;
 using Sampan.Ranges;
 using Sampan.Regions.Machine.Format;
@@ -77,6 +78,9 @@ public sealed class KeyValueStore
 
     /// <summary>The source of the spans of requests; null if the directory reports them itself.</summary>
     internal ActivitySource? Activities { get; init; }
+
+    /// <summary>Limits the writes in progress; null for a store in this process.</summary>
+    internal OwnWrites? Gate { get; init; }
 
     /// <summary>Returns a key with its value; null if it is absent.</summary>
     /// <param name="key">The key.</param>
@@ -256,7 +260,9 @@ public sealed class KeyValueStore
         await CurrentTransaction.RequireNoneAsync(WriteInTransaction).ConfigureAwait(false);
         ProtectLocks(writes);
         using var span = StartSpan("kv put");
+        using var ticket = await EnterAsync(writes, cancellation).ConfigureAwait(false);
         var result = await _router.WriteAsync(writes, cancellation).ConfigureAwait(false);
+        ticket?.Succeed();
         span?.SetStatus(ActivityStatusCode.Unset);
         return result.Status == RegionStatus.Done ? result.Revision : ResultOf(writes, result).Revision;
     }
@@ -419,7 +425,11 @@ public sealed class KeyValueStore
         await RequireNoTransactionAsync(writes).ConfigureAwait(false);
         ProtectLocks(isOfLock ? [] : writes);
         using var span = StartSpan("kv write");
+
+        // A lock must not expire because other writes are waiting.
+        using var ticket = isOfLock ? null : await EnterAsync(writes, cancellation).ConfigureAwait(false);
         var result = ResultOf(writes, await _writes.WriteAsync(writes, cancellation).ConfigureAwait(false));
+        ticket?.Succeed();
         span?.SetStatus(ActivityStatusCode.Unset);
         return result;
     }
@@ -435,7 +445,9 @@ public sealed class KeyValueStore
         await RequireNoTransactionAsync(writes).ConfigureAwait(false);
         ProtectLocks(writes);
         using var span = StartSpan("kv write");
+        using var ticket = await EnterAsync(writes, commit.Cancellation).ConfigureAwait(false);
         var result = await commit.RunAsync(writes).ConfigureAwait(false);
+        ticket?.Succeed();
         var outcome = ResultOf(commit.Operations, result);
         span?.SetStatus(ActivityStatusCode.Unset);
         return outcome;
@@ -445,6 +457,9 @@ public sealed class KeyValueStore
         Array.Exists(writes, static write => write.IsChange)
             ? CurrentTransaction.RequireNoneAsync(WriteInTransaction)
             : ValueTask.CompletedTask;
+
+    private ValueTask<WriteTicket?> EnterAsync(WriteOperation[] writes, CancellationToken cancellation) =>
+        Gate?.EnterAsync(writes, cancellation) ?? default;
 
     private void ProtectLocks(ReadOnlySpan<WriteOperation> writes)
     {

@@ -175,6 +175,7 @@ public sealed class SampanClient : IAsyncDisposable, IDisposable
         return new KeyValueStore(directory, _requestTimeout, _time)
         {
             Activities = _activities,
+            Gate = new OwnWrites(_requestTimeout, _time),
             Scope = Scope ?? Base.NameScope.Default,
             Warn = Warn,
         };

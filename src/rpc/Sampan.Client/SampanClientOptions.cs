@@ -23,7 +23,10 @@ public sealed record SampanClientOptions
     /// </summary>
     public bool LearnsMembers { get; set; } = true;
 
-    /// <summary>How long a command or a read may take, with all its repetitions. The default is 5 seconds.</summary>
+    /// <summary>
+    /// How long a command or a read may take, with all its repetitions. The default is 5 seconds. Before that, a write
+    /// of keys can wait as long behind the client's other writes, and then fails with the code <c>Busy</c>.
+    /// </summary>
     public TimeSpan RequestTimeout { get; set; } = TimeSpan.FromSeconds(5);
 
     /// <summary>

@@ -78,10 +78,10 @@ internal abstract partial class GrpcCall
         $"sampan: the request was not received within {Options.ReceiveTimeout}");
 
     // Counts the current size of the request's body towards the limits.
-    internal void CountBody(long bytes) => CountBody(ref _body, bytes);
+    internal void CountBody(long bytes) => CountBody(ref _body, bytes, isFirst: true);
 
     // The same for the incomplete message of a stream. The caller disposes the lease.
-    internal void CountBody(ref ByteLease? body, long bytes)
+    internal void CountBody(ref ByteLease? body, long bytes, bool isFirst)
     {
         if (bytes < SmallBodyBytes)
         {
@@ -105,8 +105,8 @@ internal abstract partial class GrpcCall
                 GrpcStatusCode.ResourceExhausted,
                 "sampan: too many bytes of requests are under way; send fewer at a time")
             {
-                // The handler of a stream may have got earlier messages.
-                Trailers = _handler.IsStreaming ? [] : Options.RefusalTrailers,
+                // The earlier messages of a stream may have had an effect.
+                Trailers = isFirst ? Options.RefusalTrailers : [],
             };
         }
     }

@@ -1,7 +1,6 @@
 using Google.Protobuf;
 using Google.Protobuf.Reflection;
 using Sampan.Grpc.Serving;
-using Sampan.Grpc.Writes;
 
 namespace Sampan.Grpc;
 
@@ -56,9 +55,9 @@ internal sealed class GrpcServiceBuilder
     /// Lets added unary methods refuse the excess of an overload before a request is parsed, and without throwing an
     /// exception. Each of these costs more than the rest of a refusal. The handlers still enter the gate.
     /// </summary>
-    public GrpcServiceBuilder RefuseEarly(WriteGate gate, GrpcException refusal, params string[] methods)
+    public GrpcServiceBuilder RefuseEarly(Predicate<string> refuses, GrpcException refusal, params string[] methods)
     {
-        Array.ForEach(methods, method => _handlers[method].Writes = (gate, refusal));
+        Array.ForEach(methods, method => _handlers[method].Writes = (refuses, refusal));
         return this;
     }
 

@@ -3,8 +3,8 @@ using Sampan.Etcd;
 using Sampan.Grpc;
 using Sampan.Grpc.Hosting;
 using Sampan.Grpc.Responses;
-using Sampan.Grpc.Writes;
 using Sampan.MultiRaft;
+using Sampan.MultiRaft.Abstractions.Writes;
 
 namespace Sampan.Server;
 
@@ -87,7 +87,7 @@ internal sealed record MemoryBudget
     public EtcdServiceOptions Fit(EtcdServiceOptions options)
     {
         var bytes = Fit(WriteGate.WaitingBytesMax, share: 8, least: 1);
-        return options with { WaitingWrites = new ByteBudget { TotalMax = bytes, ConnectionMax = bytes } };
+        return options with { WaitingWrites = new WaitingMemory(bytes) };
     }
 
     /// <summary>Creates the budget of all responses. The largest response can have all data of the quota.</summary>

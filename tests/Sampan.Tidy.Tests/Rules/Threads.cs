@@ -39,6 +39,7 @@ internal sealed class Threads : Rule
         ("src/engine/Sampan.MultiRaft/Requests/OpenRequests.cs", [.. _locks, "lock"]),
         ("src/engine/Sampan.MultiRaft/Requests/RemoteRequests.cs", [.. _locks, "lock"]),
         ("src/engine/Sampan.MultiRaft.Abstractions/ViewReader.cs", ["Lock", "lock"]),
+        ("src/engine/Sampan.MultiRaft.Abstractions/Writes/", ["Lock", "lock"]),
         ("src/engine/Sampan.MultiRaft/Groups/ContactSummary.cs", ["Lock", "lock"]),
         ("src/engine/Sampan.RocksDb/RocksDbView.cs", ["Lock", "lock"]),
         ("src/engine/Sampan.Storage/", _atomics),

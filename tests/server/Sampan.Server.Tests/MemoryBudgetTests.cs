@@ -84,8 +84,8 @@ public sealed class MemoryBudgetTests
             MemberId = 1,
             PeerUrls = new Dictionary<ulong, IReadOnlyList<string>>(),
         };
-        Assert.Equal(answers.WaitingWrites.TotalMax, large.Fit(answers).WaitingWrites.TotalMax);
-        Assert.Equal(24 * MiB, small.Fit(answers).WaitingWrites.TotalMax);
+        Assert.Equal(answers.WaitingWrites.BytesMax, large.Fit(answers).WaitingWrites.BytesMax);
+        Assert.Equal(24 * MiB, small.Fit(answers).WaitingWrites.BytesMax);
         Assert.Equal(64 * MiB, small.CreateResponses(TimeProvider.System).ResponseBytesMax);
     }
 }

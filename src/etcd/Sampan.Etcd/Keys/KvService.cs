@@ -5,8 +5,8 @@ using Sampan.Etcd.Machine.Messages;
 using Sampan.Etcd.Maintenance;
 using Sampan.Etcd.Users;
 using Sampan.Grpc;
-using Sampan.Grpc.Writes;
 using Sampan.MultiRaft.Abstractions;
+using Sampan.MultiRaft.Abstractions.Writes;
 using Sampan.Protocol.Etcd;
 
 namespace Sampan.Etcd.Keys;
@@ -39,7 +39,7 @@ internal sealed class KvService
             "Txn",
             RequestChecks.ElementsMaxOf(_requests.Options.TxnOperationsMax),
             () => EtcdErrors.Of(EtcdError.TooManyOperations))
-        .RefuseEarly(_writes, EtcdErrors.TooManyRequests, "Put", "DeleteRange", "Txn")
+        .RefuseEarly(_writes.Refuses, EtcdErrors.TooManyRequests, "Put", "DeleteRange", "Txn")
         .RawUnary("Compact", CompactAsync)
         .Build();
 
@@ -96,7 +96,8 @@ internal sealed class KvService
         EtcdCommandKind kind, ReadOnlyMemory<byte> bytes, long costBytes, GrpcCall call)
     {
         _requests.CheckSize(bytes);
-        using var ticket = await _writes.EnterAsync(WriteCaller.Of(call), bytes.Length, call.Cancellation)
+        var caller = new WriteCaller(call.Connection, call.TimeLimit);
+        using var ticket = await _writes.EnterAsync(caller, bytes.Length, call.Cancellation)
             .ConfigureAwait(false) ?? throw EtcdErrors.TooManyRequests;
         if (costBytes > 0)
         {

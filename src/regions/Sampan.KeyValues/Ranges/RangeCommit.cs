@@ -9,6 +9,9 @@ namespace Sampan.Ranges;
 internal sealed class RangeCommit(
     WriteCoordinator coordinator, IReadOnlyList<RangeCheck> checks, CancellationToken cancellation)
 {
+    /// <summary>Ends the wait for the write.</summary>
+    public CancellationToken Cancellation => cancellation;
+
     /// <summary>The checks of the ranges, and then the other operations. The result refers to these.</summary>
     public WriteOperation[] Operations { get; private set; } = [];
 

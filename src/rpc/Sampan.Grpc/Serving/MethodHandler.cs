@@ -2,7 +2,6 @@ using System.Buffers;
 using Google.Protobuf;
 using Google.Protobuf.Reflection;
 using Sampan.Grpc.Wire;
-using Sampan.Grpc.Writes;
 
 namespace Sampan.Grpc.Serving;
 
@@ -27,8 +26,8 @@ internal abstract class MethodHandler
 
     public (long Max, Func<GrpcException> Refusal) ElementLimit { get; set; }
 
-    /// <summary>The gate of the method's writes, and the answer if it refuses one.</summary>
-    public (WriteGate Gate, GrpcException Refusal)? Writes { get; set; }
+    /// <summary>Whether a write of a connection would be refused now, and the answer then.</summary>
+    public (Predicate<string> Refuses, GrpcException Refusal)? Writes { get; set; }
 
     public MethodDescriptor Descriptor { get; }
 

@@ -26,7 +26,7 @@ internal abstract class SingleHandler<TRequest, TResponse> : MethodHandler
 
             // A small body has usually arrived completely with its headers. Then nothing is awaited here.
             var hasArrived = TryRead(call, out var result) && result.IsCompleted;
-            if (hasArrived && Writes is var (gate, refusal) && gate.Refuses(call.Connection))
+            if (hasArrived && Writes is var (refuses, refusal) && refuses(call.Connection))
             {
                 call.Body.AdvanceTo(result.Buffer.End);
                 call.Fail(refusal);

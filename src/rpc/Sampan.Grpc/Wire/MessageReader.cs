@@ -10,6 +10,7 @@ namespace Sampan.Grpc.Wire;
 internal abstract class MessageReader
 {
     private readonly PipeReader _body;
+    private bool _hasRead;
 
     private protected MessageReader(PipeReader body) => _body = body;
 
@@ -54,13 +55,14 @@ internal abstract class MessageReader
                 {
                     if (message is not null)
                     {
+                        _hasRead = true;
                         await call.CheckCallerAsync().ConfigureAwait(false);
                     }
 
                     return message;
                 }
 
-                call.CountBody(ref limits.Bytes, bytes);
+                call.CountBody(ref limits.Bytes, bytes, isFirst: !_hasRead);
                 limits.Time ??= limits.Bytes is null ? null : call.BeginReceiving();
             }
         }

@@ -1,7 +1,7 @@
 using System.Runtime.CompilerServices;
 using Sampan.Grpc.Responses;
-using Sampan.Grpc.Writes;
 using Sampan.MultiRaft.Abstractions;
+using Sampan.MultiRaft.Abstractions.Writes;
 using Sampan.Regions;
 using Sampan.Sessions;
 

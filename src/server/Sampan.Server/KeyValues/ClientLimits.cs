@@ -1,6 +1,7 @@
+using Sampan.Grpc;
 using Sampan.Grpc.Responses;
-using Sampan.Grpc.Writes;
 using Sampan.MultiRaft.Abstractions;
+using Sampan.MultiRaft.Abstractions.Writes;
 using Sampan.Regions;
 
 namespace Sampan.Server.KeyValues;
@@ -34,6 +35,9 @@ internal readonly struct ClientLimits(ResponseLease response, WriteCaller caller
     public async ValueTask<WriteTicket> EnterAsync(WriteGate gate, int sizeBytes, CancellationToken cancellation) =>
         await gate.EnterAsync(caller, sizeBytes, cancellation).ConfigureAwait(false)
             ?? throw Refuse(WriteGate.Refusal);
+
+    /// <summary>Returns the client of a call.</summary>
+    public static WriteCaller CallerOf(GrpcCall call) => new(call.Connection, call.TimeLimit);
 
     /// <summary>Returns the failure of a request that had no effect.</summary>
     public static RaftException Refuse(string reason) => new(RaftErrorCode.Busy, RequestOutcome.NotApplied, reason);

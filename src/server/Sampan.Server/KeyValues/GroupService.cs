@@ -4,9 +4,9 @@ using Sampan.Etcd.Machine;
 using Sampan.Etcd.Machine.Users;
 using Sampan.Grpc;
 using Sampan.Grpc.Responses;
-using Sampan.Grpc.Writes;
 using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
+using Sampan.MultiRaft.Abstractions.Writes;
 using Sampan.Queue.Hosting;
 using Sampan.Queue.Kafka;
 using Sampan.Regions;
@@ -129,7 +129,7 @@ internal sealed class GroupService(
         request.Command = cipher?.Decrypt(request.Group, request.Command) ?? request.Command;
         Receive(call, user, group, request.Command.Memory);
         var response = await requests
-            .ProposeAsync(request, id => Open(id, call.Response, WriteCaller.Of(call)), call.Cancellation)
+            .ProposeAsync(request, id => Open(id, call.Response, ClientLimits.CallerOf(call)), call.Cancellation)
             .ConfigureAwait(false);
         response.Result = KeyRights.Cut(user, request.Group, request.Command, response.Result);
         response.Result = cipher?.Encrypt(request.Group, response.Result) ?? response.Result;
@@ -140,7 +140,7 @@ internal sealed class GroupService(
     {
         var user = rights.Check(call, group, request.Query.Memory, isCommand: false);
         var response = await requests
-            .ReadAsync(request, id => Open(id, call.Response, WriteCaller.Of(call)), call.Cancellation)
+            .ReadAsync(request, id => Open(id, call.Response, ClientLimits.CallerOf(call)), call.Cancellation)
             .ConfigureAwait(false);
         response.Answer = KeyRights.Cut(user, request.Group, request.Query, response.Answer);
         return response;
@@ -183,7 +183,7 @@ internal sealed class GroupService(
     {
         var request = await messages.ReadAsync().ConfigureAwait(false) ?? new BatchRequest();
         var user = KeyRights.LimitedUserOf(call);
-        var caller = WriteCaller.Of(call);
+        var caller = ClientLimits.CallerOf(call);
         var leases = new ResponseLease?[request.Items.Count];
         try
         {

@@ -2,8 +2,8 @@ using Google.Protobuf;
 using Sampan.Answers;
 using Sampan.Base;
 using Sampan.Grpc;
-using Sampan.Grpc.Writes;
 using Sampan.MultiRaft.Abstractions;
+using Sampan.MultiRaft.Abstractions.Writes;
 using Sampan.Regions;
 using Sampan.Wire;
 
@@ -26,7 +26,7 @@ internal sealed class KvService(KeyValueRequests requests, KeyRights rights, Wri
                 call, request.CountOnly ? 0 : RegionDemands.PageBytes, () => requests.ScanAsync(request, ended))))
         .Unary<WriteRequest, WriteResponse>("Write", (request, call) => AnswerAsync(
             call, request.Operations.SelectMany(KeysOf), ended => WriteAsync(request, call, ended)))
-        .RefuseEarly(writes, Convert(ClientLimits.Refuse(WriteGate.Refusal)), "Write")
+        .RefuseEarly(writes.Refuses, Convert(ClientLimits.Refuse(WriteGate.Refusal)), "Write")
         .Build();
 
     private static IEnumerable<RequestedKeys> KeysOf(Operation operation)
@@ -45,7 +45,7 @@ internal sealed class KvService(KeyValueRequests requests, KeyRights rights, Wri
 
     private static Task<TResponse> ReadAsync<TResponse>(GrpcCall call, int expectedBytes, Func<Task<TResponse>> read)
         where TResponse : class, IMessage =>
-        new ClientLimits(call.Response, WriteCaller.Of(call))
+        new ClientLimits(call.Response, ClientLimits.CallerOf(call))
             .ReadAsync(expectedBytes, read, static response => response.CalculateSize(), call.Cancellation);
 
     private static GrpcException Convert(RaftException failure) =>
@@ -53,7 +53,7 @@ internal sealed class KvService(KeyValueRequests requests, KeyRights rights, Wri
 
     private async Task<WriteResponse> WriteAsync(WriteRequest request, GrpcCall call, CancellationToken ended)
     {
-        var limits = new ClientLimits(call.Response, WriteCaller.Of(call));
+        var limits = new ClientLimits(call.Response, ClientLimits.CallerOf(call));
         await limits.ExpectValuesAsync(request.Operations.Count(one => one.ReturnPrevious), ended)
             .ConfigureAwait(false);
         using var ticket = await limits.EnterAsync(writes, request.CalculateSize(), ended).ConfigureAwait(false);

@@ -1,4 +1,4 @@
-using Sampan.Grpc.Writes;
+using Sampan.MultiRaft.Abstractions.Writes;
 using Sampan.Testing;
 
 namespace Sampan.Grpc.Tests.Fixture;
@@ -19,7 +19,7 @@ internal sealed class GatedStore
 
     /// <summary>Creates an idle store.</summary>
     public GatedStore(long waitingBytes = 48 << 20) =>
-        _gate = new WriteGate(new ByteBudget { TotalMax = waitingBytes, ConnectionMax = waitingBytes }, _time);
+        _gate = new WriteGate(new WaitingMemory(waitingBytes), _time);
 
     /// <summary>The time.</summary>
     public int NowMs { get; private set; }

@@ -1,7 +1,7 @@
 using Sampan.Grpc;
 using Sampan.Grpc.Responses;
-using Sampan.Grpc.Writes;
 using Sampan.MultiRaft.Abstractions;
+using Sampan.MultiRaft.Abstractions.Writes;
 using Sampan.Server.KeyValues;
 using Sampan.Sessions;
 using Sampan.Testing;
@@ -21,7 +21,7 @@ public sealed class ClientChannelTests
     public ClientChannelTests()
     {
         _budget = new ResponseBudget(4 * MiB, _time);
-        _gate = new WriteGate(new ByteBudget { TotalMax = MiB, ConnectionMax = MiB }, _time);
+        _gate = new WriteGate(new WaitingMemory(MiB), _time);
     }
 
     [Fact]

@@ -1,11 +1,8 @@
-namespace Sampan.Grpc.Writes;
+namespace Sampan.MultiRaft.Abstractions.Writes;
 
 /// <summary>Decides when a <see cref="WriteGate"/> refuses writes. See <c>docs/internals/overload.md</c>.</summary>
 internal static class OverloadRules
 {
-    /// <summary>The ticks after which a waiting write is refused, even if the store has finished no write.</summary>
-    public const int WaitTicks = 28;
-
     /// <summary>The ticks without a refusal after which an overload has ended.</summary>
     public const int QuietTicks = 4;
 
@@ -14,7 +11,10 @@ internal static class OverloadRules
 
     private const int GrowingWaitTicks = 3;
     private const int PatienceTicksMin = 2;
-    private const int PatienceTicksMax = 10;
+
+    // For clients that state no time limit.
+    private const int UsualPatienceTicks = 10;
+    private const int UsualWaitTicks = 28;
 
     private const long ShareBytesMin = 8 * 1024;
 
@@ -25,9 +25,11 @@ internal static class OverloadRules
     /// Returns for how many ticks a write may wait in front of a working store. It must still have time to commit
     /// before its client gives up, and then knows no outcome.
     /// </summary>
-    public static int PatienceOf(TimeSpan? timeLimit) => timeLimit is { } limit
-        ? (int)Math.Clamp(limit / Tick / 2, PatienceTicksMin, PatienceTicksMax)
-        : PatienceTicksMax;
+    public static double PatienceOf(TimeSpan? timeLimit) =>
+        timeLimit is { } limit ? Math.Max(Math.Floor(limit / Tick / 2), PatienceTicksMin) : UsualPatienceTicks;
+
+    /// <summary>Returns after how many ticks a write is refused, even if the store has finished no write.</summary>
+    public static double WaitTicksOf(TimeSpan? timeLimit) => timeLimit is { } limit ? limit / Tick : UsualWaitTicks;
 
     /// <summary>
     /// Counts the ticks in a row in which more writes have arrived than a working store could take. A tick without a

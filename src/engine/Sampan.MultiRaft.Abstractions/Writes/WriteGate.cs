@@ -1,4 +1,4 @@
-namespace Sampan.Grpc.Writes;
+namespace Sampan.MultiRaft.Abstractions.Writes;
 
 /// <summary>
 /// Lets a window of writes into a store. The others wait here, where they can still be refused without an effect, and
@@ -6,7 +6,8 @@ namespace Sampan.Grpc.Writes;
 /// </summary>
 /// <param name="memory">Limits the waiting writes of all gates.</param>
 /// <param name="time">The clock.</param>
-internal sealed class WriteGate(ByteBudget memory, TimeProvider time)
+/// <param name="targetMilliseconds">How long a write may take behind the gate, unless the store is slower.</param>
+internal sealed class WriteGate(WaitingMemory memory, TimeProvider time, int targetMilliseconds = 60)
 {
     /// <summary>What the client is told if a write is refused.</summary>
     public const string Refusal = "too many requests are waiting on this member";
@@ -25,7 +26,7 @@ internal sealed class WriteGate(ByteBudget memory, TimeProvider time)
 
     // Guards all fields below and the state of tickets. Only the locks of the memory and the clock are taken inside it.
     private readonly Lock _gate = new();
-    private readonly WriteWindow _window = new();
+    private readonly WriteWindow _window = new(TimeSpan.FromMilliseconds(targetMilliseconds));
     private readonly LinkedList<WriteTicket> _running = [];
     private readonly Dictionary<string, LinkedListNode<Line>> _lines = new(StringComparer.Ordinal);
     private readonly LinkedList<Line> _turns = [];
@@ -65,10 +66,7 @@ internal sealed class WriteGate(ByteBudget memory, TimeProvider time)
     public ValueTask<WriteTicket?> EnterAsync(WriteCaller caller, int sizeBytes, CancellationToken cancellation)
     {
         var connection = caller.Connection;
-        var ticket = new WriteTicket(this, connection, WriteBytes + sizeBytes)
-        {
-            PatienceTicks = OverloadRules.PatienceOf(caller.TimeLimit),
-        };
+        var ticket = new WriteTicket(this, connection, WriteBytes + sizeBytes) { TimeLimit = caller.TimeLimit };
         lock (_gate)
         {
             if (_waiting == 0 && HasRoomFor(ticket))
@@ -79,8 +77,8 @@ internal sealed class WriteGate(ByteBudget memory, TimeProvider time)
 
             if (_overloadTicks == 0)
             {
-                ticket.Memory = memory.TryTake(connection, CallBytes + sizeBytes);
-                if (ticket.Memory is null)
+                ticket.MemoryBytes = memory.TryTake(CallBytes + sizeBytes) ? CallBytes + sizeBytes : 0;
+                if (ticket.MemoryBytes == 0)
                 {
                     BeginOverload();
                 }
@@ -190,7 +188,7 @@ internal sealed class WriteGate(ByteBudget memory, TimeProvider time)
         }
 
         ticket.Admitted = null;
-        ticket.Memory?.Dispose();
+        memory.Return(ticket.MemoryBytes);
         if (isAdmitted)
         {
             Run(ticket);
@@ -249,8 +247,10 @@ internal sealed class WriteGate(ByteBudget memory, TimeProvider time)
 
             var waiting = _turns.SelectMany(line => line.Tickets).ToList();
             var workingTicks = waiting.Select(one => _ticks.Working - one.BeginTicks.Working).DefaultIfEmpty().Max();
-            var late = waiting.FindAll(one => _ticks.Working - one.BeginTicks.Working >= one.PatienceTicks);
-            var abandoned = waiting.Where(one => _ticks.All - one.BeginTicks.All >= OverloadRules.WaitTicks);
+            var late = waiting.FindAll(one =>
+                _ticks.Working - one.BeginTicks.Working >= OverloadRules.PatienceOf(one.TimeLimit));
+            var abandoned = waiting.Where(one =>
+                _ticks.All - one.BeginTicks.All >= OverloadRules.WaitTicksOf(one.TimeLimit));
             foreach (var ticket in late.Concat(abandoned))
             {
                 EndWait(ticket, isAdmitted: false);

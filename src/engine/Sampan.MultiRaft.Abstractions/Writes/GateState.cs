@@ -1,4 +1,4 @@
-namespace Sampan.Grpc.Writes;
+namespace Sampan.MultiRaft.Abstractions.Writes;
 
 /// <summary>The state of a <see cref="WriteGate"/> at one of its ticks.</summary>
 /// <param name="Waiting">The number of waiting writes.</param>

@@ -1,4 +1,4 @@
-namespace Sampan.Grpc.Writes;
+namespace Sampan.MultiRaft.Abstractions.Writes;
 
 /// <summary>A write in front of a <see cref="WriteGate"/>, or behind it. Dispose it when the write has ended.</summary>
 internal sealed class WriteTicket : IDisposable
@@ -17,14 +17,14 @@ internal sealed class WriteTicket : IDisposable
 
     internal long CostBytes { get; }
 
-    internal int PatienceTicks { get; init; }
+    internal TimeSpan? TimeLimit { get; init; }
 
     // In the queue of the connection, or among the writes in the window. The lock of the gate guards the rest.
     internal LinkedListNode<WriteTicket> Place { get; }
 
     internal TaskCompletionSource<bool>? Admitted { get; set; }
 
-    internal ByteLease? Memory { get; set; }
+    internal long MemoryBytes { get; set; }
 
     internal (long All, long Working) BeginTicks { get; set; }
 

@@ -1,18 +1,17 @@
-namespace Sampan.Grpc.Writes;
+namespace Sampan.MultiRaft.Abstractions.Writes;
 
 /// <summary>
 /// Finds how many bytes of writes keep a store busy without a long queue inside it, from the latency of finished
 /// writes. Not thread-safe.
 /// </summary>
-internal sealed class WriteWindow
+/// <param name="targetMin">The <see cref="Target"/> for a store that is fast without a queue.</param>
+internal sealed class WriteWindow(TimeSpan targetMin)
 {
     /// <summary>The size of the smallest window.</summary>
     public const long BytesMin = 32 * 1024;
 
     private const long FirstBytes = 128 * 1024;
     private const long BytesMax = 8 * 1024 * 1024;
-
-    private static readonly TimeSpan _targetMin = TimeSpan.FromMilliseconds(60);
 
     // What a write takes without a queue; zero while that is within the target.
     private TimeSpan _ownLatency;
@@ -21,7 +20,7 @@ internal sealed class WriteWindow
     public long Bytes { get; private set; } = FirstBytes;
 
     /// <summary>The latency at which the window keeps its size.</summary>
-    public TimeSpan Target => 2 * _ownLatency > _targetMin ? 2 * _ownLatency : _targetMin;
+    public TimeSpan Target => 2 * _ownLatency > targetMin ? 2 * _ownLatency : targetMin;
 
     /// <summary>Adapts the window to a write that has succeeded.</summary>
     /// <param name="costBytes">What the write has counted as.</param>
