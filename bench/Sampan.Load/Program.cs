@@ -109,6 +109,7 @@ root.Add(Jobs.Command(runs, seconds));
 root.Add(JobFaults.Command());
 root.Add(KitCommand.Command());
 root.Add(RegionsCommand.Command(runs, seconds));
+root.Add(WatchLatency.Command(runs));
 root.Add(QueueCommand.Command(runs, seconds));
 root.Add(ShardsCommand.Command());
 root.Add(LockFaults.Command());

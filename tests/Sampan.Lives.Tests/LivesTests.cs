@@ -34,6 +34,7 @@ public sealed class LivesTests(Simulator simulator)
     [InlineData("outbox", 2)]
     [InlineData("handlers", 3)]
     [InlineData("members", 1)]
+    [InlineData("watches", 1)]
     [Trait("Part", "seeds")]
     public async Task A_cluster_is_like_a_new_one_after_each_event(string kind, int lives)
     {

@@ -32,6 +32,7 @@ internal static class KvCommand
             Put(connection),
             Get(connection),
             ScanCommand.Create(connection),
+            WatchCommand.Create(connection),
             Count(connection),
             Delete(connection),
             Add(connection),

@@ -12,6 +12,7 @@ using Sampan.Regions.Machine.State;
 using Sampan.Regions.Machine.Writes;
 using Sampan.Routing;
 using Sampan.Transactions;
+using Sampan.Watches;
 
 namespace Sampan;
 
@@ -236,6 +237,36 @@ public sealed class KeyValueStore
         CancellationToken cancellation = default) =>
         NewScan(from, to, RegionQueryKind.Count, consistency).ReadAsync(wanted: null, cancellation)
             .Select(found => found.Revision > 0 ? 1L : found.Deleted).SumAsync(cancellation);
+
+    /// <summary>
+    /// Returns a key with its present value, or null while it is absent, and then each newer value. A slow caller skips
+    /// values, but always gets the last one.
+    /// </summary>
+    /// <remarks>
+    /// Each value comes from a linearizable read. The watch continues through elections, splits, merges and moves. It
+    /// throws a <see cref="RaftException"/> if its keys are unavailable for the request timeout, or if the caller loses
+    /// its permission. A new watch then begins with the present state.
+    /// </remarks>
+    /// <param name="key">The key.</param>
+    /// <param name="cancellation">Ends the watch with an <see cref="OperationCanceledException"/>.</param>
+    public IAsyncEnumerable<KeyValue?> WatchAsync(Bytes key, CancellationToken cancellation = default) =>
+        KeyWatch.RunAsync(this, KeyWatch.RangeOf(key, isPrefix: false), cancellation)
+            .Select(changes => changes.Written is [var found] ? found : null);
+
+    /// <summary>
+    /// Returns the changes of the keys that begin with these bytes. The first result tells the caller to scan the
+    /// prefix. Later results have the changed keys, or a range to scan again if the changes are not known, as after an
+    /// election. A slow caller skips values, but always gets the last one.
+    /// </summary>
+    /// <inheritdoc cref="WatchAsync" path="/remarks"/>
+    /// <param name="prefix">The prefix; empty for all keys.</param>
+    /// <param name="cancellation">Ends the watch with an <see cref="OperationCanceledException"/>.</param>
+    public IAsyncEnumerable<KeyChanges> WatchPrefixAsync(Bytes prefix, CancellationToken cancellation = default) =>
+        KeyWatch.RunAsync(this, KeyWatch.RangeOf(prefix, isPrefix: true), cancellation);
+
+    /// <summary>Creates a watch, which the caller disposes.</summary>
+    internal KeyWatch OpenWatch(Base.KeyRange keys, CancellationToken cancellation) =>
+        new(this, _router, keys, cancellation);
 
     /// <summary>
     /// Reads the first keys of a range that is not empty, and where the rest begins; null if there is none. Backwards,

@@ -28,6 +28,17 @@ internal static class Limits
         }
     }
 
+    /// <summary>Throws if no key can have a prefix.</summary>
+    public static void CheckPrefix(Bytes prefix)
+    {
+        if (prefix.Length > RegionLimits.KeyBytesMax)
+        {
+            throw new ArgumentException(
+                $"The prefix has {Text(prefix.Length)} bytes; it must have at most {Text(RegionLimits.KeyBytesMax)}.",
+                nameof(prefix));
+        }
+    }
+
     /// <summary>Throws an <see cref="ArgumentException"/> that names what is not allowed.</summary>
     public static void Check(ReadOnlySpan<WriteOperation> operations)
     {

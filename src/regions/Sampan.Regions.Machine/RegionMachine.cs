@@ -91,6 +91,9 @@ internal sealed class RegionMachine : IStateMachine
     /// <summary>The time of the last command, on the thread that applies commands.</summary>
     public long TimeTicks => _state.TimeTicks;
 
+    /// <summary>The keys that commands have changed, on the thread that applies commands.</summary>
+    public ChangedKeys Changed => _pending.Written;
+
     /// <summary>What needs a command after some time, on the thread that applies commands.</summary>
     public RegionDeadlines Deadlines =>
         new(_state.NextExpiryTicks, ViewEndTicks, _state.Hold, _rows.Oldest, _state.LastRow)

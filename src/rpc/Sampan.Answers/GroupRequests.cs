@@ -7,6 +7,7 @@ using Sampan.Health;
 using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Sessions;
+using Sampan.Watches;
 using Sampan.Wire;
 
 namespace Sampan.Answers;
@@ -100,6 +101,17 @@ internal sealed class GroupRequests(
             AppliedIndex = read.Applied.Index,
         };
     }
+
+    /// <summary>Sends the poll of a watch once.</summary>
+    public ValueTask<PollAnswer> PollAsync(ulong group, WatchPoll poll, CancellationToken cancellation) =>
+        open(new GroupId(group)).PollAsync(poll, cancellation);
+
+    /// <summary>Reads the poll of a request.</summary>
+    public static WatchPoll PollOf(PollRequest request) => WatchPoll.Read(new(request.Poll.Memory));
+
+    /// <summary>Returns the response to a poll.</summary>
+    public static PollResponse Encode(in PollAnswer answer) =>
+        new() { Answer = UnsafeByteOperations.UnsafeWrap(answer.Encode()) };
 
     /// <summary>Executes all items at once, and sends the answers that are ready together.</summary>
     /// <param name="request">The items.</param>

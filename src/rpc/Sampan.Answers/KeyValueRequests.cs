@@ -1,6 +1,7 @@
 using Google.Protobuf;
 using Sampan.Base;
 using Sampan.MultiRaft.Abstractions;
+using Sampan.Watches;
 using Sampan.Wire;
 
 namespace Sampan.Answers;
@@ -97,10 +98,32 @@ internal sealed class KeyValueRequests(KeyValueStore store)
         }
     }
 
+    /// <summary>The keys that a watch follows.</summary>
+    public static KeyRange RangeOf(WatchRequest request)
+    {
+        try
+        {
+            return KeyWatch.RangeOf(request.Key.Memory, request.IsPrefix);
+        }
+        catch (ArgumentException exception)
+        {
+            throw Refuse(exception);
+        }
+    }
+
+    /// <summary>Runs a watch until it is canceled or fails. See <see cref="WatchStream.RunAsync"/>.</summary>
+    public async Task WatchAsync(
+        KeyRange keys, Func<Func<Task<WatchResponse>>, Task> send, CancellationToken cancellation)
+    {
+        using var watch = store.OpenWatch(keys, cancellation);
+        await new WatchStream(watch, store.Time).RunAsync(send).ConfigureAwait(false);
+    }
+
     private static ReadConsistency ConsistencyOf(bool isLocal) =>
         isLocal ? ReadConsistency.Local : ReadConsistency.Linearizable;
 
-    private static Wire.KeyValue Encode(KeyValue found, bool isKeyOnly) => new()
+    /// <summary>Converts a key for a response.</summary>
+    public static Wire.KeyValue Encode(KeyValue found, bool isKeyOnly) => new()
     {
         Key = UnsafeByteOperations.UnsafeWrap(found.Key.Memory),
         Value = isKeyOnly ? ByteString.Empty : UnsafeByteOperations.UnsafeWrap(found.Value.Memory),

@@ -3,6 +3,7 @@ using Sampan.Calls;
 using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Streams;
+using Sampan.Watches;
 using Sampan.Wire;
 
 namespace Sampan;
@@ -172,6 +173,7 @@ public sealed class RemoteGroup<TState>
 {
     private readonly StreamClient<TState> _client;
     private readonly RemoteGroup _group;
+    private readonly PollSender _polls;
 
     internal RemoteGroup(GroupChannel channel, CommandSet<TState> commands, TimeSpan requestTimeout, TimeProvider time)
     {
@@ -179,6 +181,7 @@ public sealed class RemoteGroup<TState>
         var stream = new CommandStream(channel, new RequestRetries(requestTimeout, time), new PoolCompletions());
         _client = new StreamClient<TState>(commands, stream);
         _group = new RemoteGroup(channel, requestTimeout, time);
+        _polls = new PollSender(channel, requestTimeout, time);
     }
 
     internal CommandSet<TState> Commands { get; }
@@ -218,6 +221,25 @@ public sealed class RemoteGroup<TState>
     public ValueTask<TResult> ReadAsync<TResult>(
         IQuery<TState, TResult> query, ReadConsistency consistency, CancellationToken cancellation = default) =>
         _client.ReadAsync(query, consistency, cancellation);
+
+    /// <summary>
+    /// Returns the answer to a query, and then each new answer. A slow caller skips answers, but always gets the last
+    /// one.
+    /// </summary>
+    /// <remarks>
+    /// The watch continues through elections and changes of the members. It throws a <see cref="RaftException"/> if the
+    /// group is unavailable for the request timeout. A new watch then begins with the present answer.
+    /// </remarks>
+    /// <param name="query">
+    /// Runs as a linearizable read after commands. An answer with the same contents as the previous one is skipped.
+    /// </param>
+    /// <param name="cancellation">Ends the watch with an <see cref="OperationCanceledException"/>.</param>
+    public IAsyncEnumerable<TResult> WatchAsync<TResult>(
+        IQuery<TState, TResult> query, CancellationToken cancellation = default)
+    {
+        ArgumentNullException.ThrowIfNull(query);
+        return _client.WatchAsync(query, _polls, cancellation);
+    }
 
     /// <inheritdoc cref="RemoteGroup.ReadStatusAsync"/>
     public Task<GroupStatus> ReadStatusAsync(CancellationToken cancellation = default) =>

@@ -11,7 +11,7 @@ using Sampan.Simulation.Network;
 namespace Sampan.Lives.Tests.Embedded;
 
 /// <summary>Embedded stores with a key-value store, for scenarios that are written as asynchronous code.</summary>
-internal sealed class KeyValueCluster(World world, Instance[] instances)
+internal sealed class KeyValueCluster(World world, Instance[] instances, SampanOptions settings)
 {
     /// <summary>The store through which the administrator works.</summary>
     public ulong Endpoint { get; set; } = 1;
@@ -37,10 +37,18 @@ internal sealed class KeyValueCluster(World world, Instance[] instances)
         };
         Array.ForEach(instances, one => one.Start(settings with { Store = one.Id }, version: 0));
         world.Await(() => Array.TrueForAll(instances, one => one.Running is not null));
-        world.Await(scenario(new KeyValueCluster(world, instances)));
+        world.Await(scenario(new KeyValueCluster(world, instances, settings)));
     }
 
     public void Kill(ulong store) => instances[store - 1].Kill();
+
+    public Task StartAsync(ulong store)
+    {
+        instances[store - 1].Start(settings with { Store = store }, version: 0);
+        return world.UntilAsync(() => Task.FromResult(instances[store - 1].Running is not null));
+    }
+
+    public Computer ComputerOf(ulong store) => instances[store - 1].Computer;
 
     public IRaftGroup ReplicaOf(ulong store, GroupId group) => new LocalChannel(group, this[store].Host).Group;
 

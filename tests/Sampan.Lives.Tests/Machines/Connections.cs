@@ -101,6 +101,7 @@ internal sealed class Connections : IPeerNetwork, ITransport, ITransportHandler
 
     public void Send(StoreId to, StoreMessage message)
     {
+        _world.Sent?.Invoke(message);
         if (IsConnected(to))
         {
             _wire.Send(_routes[to].Store, message);

@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Runtime.CompilerServices;
 using Sampan.Base;
 using Sampan.Model;
+using Sampan.MultiRaft.Abstractions;
 using Sampan.Simulation;
 using Sampan.Simulation.Faults;
 using Sampan.Simulation.Network;
@@ -47,6 +48,9 @@ internal sealed class World
 
     /// <summary>The states of all periodic timers, which must not be collected during the run.</summary>
     public List<object> PeriodicTimers { get; } = [];
+
+    /// <summary>Gets each message that a store sends.</summary>
+    public Action<StoreMessage>? Sent { get; set; }
 
     /// <summary>Runs after the scenario.</summary>
     public Action? Ended { get; set; }
@@ -178,15 +182,21 @@ internal sealed class World
         task.GetAwaiter().GetResult();
     }
 
+    /// <summary>Lets simulated time pass in asynchronous code of a test.</summary>
+    public Task PassAsync(TimeSpan duration)
+    {
+        var paused = new TaskCompletionSource();
+        Plan(duration, paused.SetResult);
+        return paused.Task;
+    }
+
     /// <summary>Waits in asynchronous code of a test, for at most three minutes.</summary>
     public async Task UntilAsync(Func<Task<bool>> isTrue, [CallerArgumentExpression(nameof(isTrue))] string what = "")
     {
         for (var end = Timeline.Now.After(TimeSpan.FromMinutes(3)); !await isTrue();)
         {
             Assert.True(Timeline.Now < end, $"This never holds: {what}");
-            var paused = new TaskCompletionSource();
-            Plan(UpTo(0.1), paused.SetResult);
-            await paused.Task;
+            await PassAsync(UpTo(0.1));
         }
     }
 

@@ -1,4 +1,5 @@
 using Sampan.MultiRaft.Abstractions;
+using Sampan.Watches;
 
 namespace Sampan.Sessions;
 
@@ -24,4 +25,8 @@ internal interface IGroupChannel
     /// <summary>Sends a query once.</summary>
     ValueTask<ReadResult> ReadAsync(
         ReadOnlyMemory<byte> query, ReadConsistency consistency, CancellationToken cancellation);
+
+    /// <summary>Sends the poll of a watch once.</summary>
+    ValueTask<PollAnswer> PollAsync(WatchPoll poll, CancellationToken cancellation) =>
+        throw new RaftException(RaftErrorCode.InvalidRequest, RequestOutcome.NotApplied, "The group has no watches.");
 }

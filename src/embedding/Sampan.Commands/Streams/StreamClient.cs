@@ -1,7 +1,10 @@
+using System.Runtime.CompilerServices;
 using Sampan.Ambient;
+using Sampan.Base;
 using Sampan.Json;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Sessions;
+using Sampan.Watches;
 
 namespace Sampan.Streams;
 
@@ -91,11 +94,41 @@ internal sealed class StreamClient<TState>(CommandSet<TState> commands, CommandS
     public async ValueTask<TResult> ReadAsync<TResult>(
         IQuery<TState, TResult> query, ReadConsistency consistency, CancellationToken cancellation)
     {
-        var read = await stream.Retries.SendAsync(
-            (Stream: stream, Query: commands.Encode(query, refusesLoss: true), Consistency: consistency),
-            consistency == ReadConsistency.Local ? RepeatedRequest.LocalRead : RepeatedRequest.Read,
-            static (request, limit) => request.Stream.ReadAsync(request.Query, request.Consistency, limit),
-            cancellation).ConfigureAwait(false);
+        var read = await SendAsync(commands.Encode(query, refusesLoss: true), consistency, cancellation)
+            .ConfigureAwait(false);
         return ResultReader.Decode<TResult>(read.Answer, commands.Json);
     }
+
+    /// <summary>Returns the answer to a query, and then each different one (docs/internals/key-watches.md).</summary>
+    public async IAsyncEnumerable<TResult> WatchAsync<TResult>(
+        IQuery<TState, TResult> query, PollSender polls, [EnumeratorCancellation] CancellationToken cancellation)
+    {
+        var bytes = commands.Encode(query, refusesLoss: true);
+        var poll = new WatchPoll(KeyRange.All, Cursor: default);
+        ReadOnlyMemory<byte> last = default;
+        while (true)
+        {
+            var cursor = (await polls.SendAsync(poll, cancellation).ConfigureAwait(false)).Cursor;
+            if (cursor == poll.Cursor)
+            {
+                continue;
+            }
+
+            poll = poll with { Cursor = cursor };
+            var read = await SendAsync(bytes, ReadConsistency.Linearizable, cancellation).ConfigureAwait(false);
+            if (!read.Answer.Span.SequenceEqual(last.Span))
+            {
+                last = read.Answer;
+                yield return ResultReader.Decode<TResult>(read.Answer, commands.Json);
+            }
+        }
+    }
+
+    private ValueTask<ReadResult> SendAsync(
+        ReadOnlyMemory<byte> query, ReadConsistency consistency, CancellationToken cancellation) =>
+        stream.Retries.SendAsync(
+            (Stream: stream, Query: query, Consistency: consistency),
+            consistency == ReadConsistency.Local ? RepeatedRequest.LocalRead : RepeatedRequest.Read,
+            static (request, limit) => request.Stream.ReadAsync(request.Query, request.Consistency, limit),
+            cancellation);
 }

@@ -54,6 +54,8 @@ internal sealed class StoreHost : IDisposable
         Features = new FeatureTable(Questions, declared.ReadHoldAsync);
         Questions.Answer(Question.Features, _ => Features.Answer());
         Questions.Answer(Question.FeaturesOfAnother, Features.AnswerForAnother);
+        Polls = new GroupPolls(this, () => declared.Routes);
+        Questions.AnswerLater(Question.Poll, reader => Polls.AnswerAsync(new GroupId(reader.UInt64()), reader.Bytes()));
         if (_time is StoreClock clock)
         {
             _clocks = new ClockComparison(_local, Questions, clock);
@@ -75,6 +77,9 @@ internal sealed class StoreHost : IDisposable
 
     /// <summary>Inspects and deletes the replicas of a group on all stores.</summary>
     public ReplicaQuestions Replicas { get; }
+
+    /// <summary>Answers and forwards the polls of watches.</summary>
+    public GroupPolls Polls { get; }
 
     /// <summary>Asks whether replicas can serve.</summary>
     public Readiness Readiness { get; }

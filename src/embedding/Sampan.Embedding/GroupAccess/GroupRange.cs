@@ -5,6 +5,7 @@ using Sampan.Json;
 using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Sessions;
+using Sampan.Watches;
 
 namespace Sampan.GroupAccess;
 
@@ -85,6 +86,11 @@ internal abstract class GroupRange(ulong first, ulong last, IStateMachineFactory
 
     /// <summary>Opens the channel for requests from outside the process.</summary>
     public virtual IGroupChannel ChannelTo(GroupId group, StoreHost host) => new LocalChannel(group, host);
+
+    /// <summary>Answers the poll of a watch, for a group that this store leads.</summary>
+    public virtual ValueTask<PollAnswer> PollAsync(
+        GroupId group, StoreHost host, WatchPoll poll, CancellationToken cancellation) =>
+        throw new RaftException(RaftErrorCode.InvalidRequest, RequestOutcome.NotApplied, "The group has no watches.");
 
     /// <summary>Whether the state of these groups is an <see cref="IDurableState"/>.</summary>
     public virtual bool HasDurableState => false;

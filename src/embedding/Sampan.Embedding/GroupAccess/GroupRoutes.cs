@@ -24,6 +24,9 @@ internal sealed class GroupRoutes(StoreHost host, TimeSpan requestTimeout)
     /// <summary>The store that gets the next request for a group; 0 if none is known.</summary>
     public StoreId FirstOf(GroupId group) => new(_known.TryGetValue(group, out var stores) ? stores[0] : 0);
 
+    /// <summary>Forgets the members of a group, after none of them has accepted a request.</summary>
+    public void Forget(GroupId group) => _known.TryRemove(group, out _);
+
     /// <summary>
     /// Returns the members of a group; none if this store is one of them, or if no store has the group. Returns null if
     /// only a silent store may have it.

@@ -4,6 +4,7 @@ using Sampan.Guarding;
 using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Sessions;
+using Sampan.Watches;
 
 namespace Sampan.GroupAccess;
 
@@ -103,6 +104,10 @@ internal sealed class LocalChannel(GroupId group, StoreHost host) : IGroupChanne
         var read = await Admit(isCommand: false).ReadAsync(query, consistency, cancellation).ConfigureAwait(false);
         return read.View is IAnswer ? await host.Views.ReadAsync(read, cancellation).ConfigureAwait(false) : read;
     }
+
+    /// <inheritdoc/>
+    public ValueTask<PollAnswer> PollAsync(WatchPoll poll, CancellationToken cancellation) =>
+        host.Polls.PollAsync(group, poll, cancellation);
 
     // A caller outside the process can have other classes than this store.
     private bool NeedsFit => Guards is not null && (IsRemote || Guards.Shapes.HasOthers);

@@ -2,6 +2,7 @@ using Sampan.Composition;
 using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Sessions;
+using Sampan.Watches;
 
 namespace Sampan.GroupAccess;
 
@@ -44,6 +45,10 @@ internal sealed class RoutedChannel(GroupId group, StoreHost host, LocalChannel 
     public ValueTask<ReadResult> ReadAsync(
         ReadOnlyMemory<byte> query, ReadConsistency consistency, CancellationToken cancellation) =>
         IsLocal ? local.ReadAsync(query, consistency, cancellation) : ForwardAsync(query, consistency, cancellation);
+
+    /// <inheritdoc/>
+    public ValueTask<PollAnswer> PollAsync(WatchPoll poll, CancellationToken cancellation) =>
+        local.PollAsync(poll, cancellation);
 
     /// <summary>
     /// Throws a <see cref="RaftException"/> if the group is on other stores, and this store has no reason to expect a

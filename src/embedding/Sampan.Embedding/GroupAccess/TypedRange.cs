@@ -6,6 +6,7 @@ using Sampan.Machine;
 using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Sessions;
+using Sampan.Watches;
 
 namespace Sampan.GroupAccess;
 
@@ -38,6 +39,11 @@ internal sealed class TypedRange<TState>(
         var local = new LocalChannel(group, host) { Guards = application?.Guards, IsRemote = true };
         return application?.Routes is { } routes ? new RoutedChannel(group, host, local, routes) : local;
     }
+
+    /// <inheritdoc/>
+    public override ValueTask<PollAnswer> PollAsync(
+        GroupId group, StoreHost host, WatchPoll poll, CancellationToken cancellation) =>
+        new StatePoll<TState>().RunAsync(group, host, poll, cancellation);
 
     /// <inheritdoc/>
     public override bool HasDurableState => CommandSet<TState>.IsDurable;

@@ -96,4 +96,7 @@ internal enum Question : byte
 
     /// <summary>The receiver sends its metrics, health or problems, for the console of the sender.</summary>
     Page = 50,
+
+    /// <summary>The receiver answers the poll of a watch, if it leads the group.</summary>
+    Poll = 51,
 }

@@ -7,6 +7,7 @@ using Sampan.Regions.Machine.State;
 using Sampan.Regions.Machine.Transactions;
 using Sampan.Regions.Machine.Writes;
 using Sampan.Sessions;
+using Sampan.Watches;
 
 namespace Sampan.Routing;
 
@@ -16,6 +17,7 @@ internal sealed class RegionClient
     private readonly IGroupChannel _channel;
     private readonly RequestRetries _retries;
     private readonly CommandSender _sender;
+    private PollSender? _polls;
 
     // Null in the agents of a store, which send no writes of callers.
     private readonly UnansweredCommands? _unanswered;
@@ -159,6 +161,10 @@ internal sealed class RegionClient
             cancellation).ConfigureAwait(false);
         return read.Answer;
     }
+
+    /// <summary>Sends the poll of a watch.</summary>
+    public ValueTask<PollAnswer> PollAsync(WatchPoll poll, CancellationToken cancellation) =>
+        (_polls ??= new PollSender(_channel, _retries.RequestTimeout, _retries.Time)).SendAsync(poll, cancellation);
 
     private static RegionResult Decode(ReadOnlyMemory<byte> bytes) => RegionResult.TryDecode(bytes)
         ?? throw new RaftException(

@@ -14,6 +14,10 @@ internal static class RangeExtensions
     public static bool Overlaps(this in KeyRange range, in KeyRange other) =>
         range.IsBeforeEnd(other.Start.Span) && other.IsBeforeEnd(range.Start.Span);
 
+    /// <summary>Whether a range has only the key with which it starts.</summary>
+    public static bool IsOneKey(this in KeyRange range) =>
+        !range.IsUnbounded && range.End.Span is [.. var key, 0] && key.SequenceEqual(range.Start.Span);
+
     /// <summary>Whether another range begins where this one ends.</summary>
     public static bool IsFollowedBy(this in KeyRange range, in KeyRange other) =>
         !range.IsUnbounded && range.End.Span.SequenceEqual(other.Start.Span);

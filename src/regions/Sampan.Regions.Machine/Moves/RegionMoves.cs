@@ -85,6 +85,7 @@ internal sealed class RegionMoves
         {
             // The same batch changes the range. So if the range returns, there are no old keys.
             _pending.DeleteRange(_keys.Range(move.Chunk));
+            _pending.Written.AddChunk(move.Chunk);
             state.Range = range.Without(move.Chunk);
             _rows.Keep(state.Range);
             state.Version = Math.Max(state.Version, outcome.Version);
@@ -124,6 +125,7 @@ internal sealed class RegionMoves
         }
 
         _pending.PutChunk(_keys, entry.Contents);
+        _pending.Written.AddChunk(chunk);
         foreach (var (key, value) in entry.Contents)
         {
             _expiry.Move(state, key.Span, fromTicks: 0, StoredValue.Decode(value).ExpiresTicks);

@@ -27,6 +27,9 @@ internal sealed class PendingChanges
     /// <summary>No changes of this storage.</summary>
     public PendingChanges(IRegionStorage storage) => _storage = storage;
 
+    /// <summary>Gets the keys that <see cref="Write"/> changes, so it never gets a change that is undone.</summary>
+    public ChangedKeys Written { get; } = new();
+
     /// <summary>The size of all changes since the last <see cref="Write"/>.</summary>
     public long SizeBytes { get; private set; }
 
@@ -152,6 +155,7 @@ internal sealed class PendingChanges
         var sharedBytes = 0;
         foreach (var (key, value, _) in _changes)
         {
+            Written.AddStored(key);
             if (value is { } some)
             {
                 _batch.PutShared(key, some);

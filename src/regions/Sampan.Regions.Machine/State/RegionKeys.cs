@@ -94,6 +94,9 @@ internal sealed class RegionKeys
         return stored;
     }
 
+    /// <summary>Whether a key in the storage is that of a client.</summary>
+    public static bool IsOfClient(ReadOnlySpan<byte> stored) => stored[RegionBytes] == Keys;
+
     /// <summary>Returns a client's key from the key in the storage.</summary>
     public static ReadOnlyMemory<byte> KeyOf(ReadOnlyMemory<byte> stored) => stored[PrefixBytes..];
 

@@ -1,6 +1,7 @@
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Regions.Machine.Format;
 using Sampan.Sessions;
+using Sampan.Watches;
 
 namespace Sampan.Regions;
 
@@ -17,6 +18,10 @@ internal sealed class MeasuredChannel(IGroupChannel channel, Action<RegionReques
     public ValueTask<ReadResult> ReadAsync(
         ReadOnlyMemory<byte> query, ReadConsistency consistency, CancellationToken cancellation) =>
         MeasureAsync(time.GetTimestamp(), channel.ReadAsync(query, consistency, cancellation), query, isWrite: false);
+
+    /// <summary>A poll is not measured, because it waits on purpose.</summary>
+    public ValueTask<PollAnswer> PollAsync(WatchPoll poll, CancellationToken cancellation) =>
+        channel.PollAsync(poll, cancellation);
 
     private async ValueTask<TResult> MeasureAsync<TResult>(
         long begun, ValueTask<TResult> request, ReadOnlyMemory<byte> bytes, bool isWrite)

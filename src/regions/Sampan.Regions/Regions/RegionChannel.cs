@@ -9,6 +9,7 @@ using Sampan.Regions.Machine.Format;
 using Sampan.Regions.Outbox;
 using Sampan.Regions.Transactions;
 using Sampan.Sessions;
+using Sampan.Watches;
 
 namespace Sampan.Regions;
 
@@ -70,6 +71,14 @@ internal sealed class RegionChannel(GroupId group, StoreHost host) : IGroupChann
             // Another store can have an intact copy.
             throw new RaftException(RaftErrorCode.Stopped, RequestOutcome.NotApplied, cause.Message, cause);
         }
+    }
+
+    /// <inheritdoc/>
+    public async ValueTask<PollAnswer> PollAsync(WatchPoll poll, CancellationToken cancellation)
+    {
+        RequireLibrary(needsMajority: true);
+        await EnsureAsync(needsMajority: true, cancellation).ConfigureAwait(false);
+        return await _channel.PollAsync(poll, cancellation).ConfigureAwait(false);
     }
 
     private static void RequireTime(StoreClock clock, ReadOnlyMemory<byte> command)

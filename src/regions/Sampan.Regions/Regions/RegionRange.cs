@@ -9,7 +9,9 @@ using Sampan.MultiRaft.Abstractions;
 using Sampan.Placement;
 using Sampan.Regions.Backups;
 using Sampan.Regions.Machine.Format;
+using Sampan.Regions.Watches;
 using Sampan.Sessions;
+using Sampan.Watches;
 
 namespace Sampan.Regions;
 
@@ -69,6 +71,14 @@ internal sealed class RegionRange : GroupRange
 
     /// <inheritdoc/>
     public override IGroupChannel ChannelTo(GroupId group, StoreHost host) => RegionChannel.Open(group, host);
+
+    /// <inheritdoc/>
+    public override ValueTask<PollAnswer> PollAsync(
+        GroupId group, StoreHost host, WatchPoll poll, CancellationToken cancellation) =>
+        _store.Machines.Find(group) is { } region
+            ? RegionPoll.RunAsync(group, region, host, poll, cancellation)
+            : throw new RaftException(
+                RaftErrorCode.Unavailable, RequestOutcome.NotApplied, $"store {host.Self} has no keys of the region");
 
     /// <inheritdoc/>
     public override Task ExportAsync(

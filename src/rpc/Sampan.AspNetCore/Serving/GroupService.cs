@@ -44,6 +44,11 @@ internal sealed class GroupService(SampanStore store) : Groups.GroupsBase
         AnswerAsync(request.Group, context, ended => _requests.ReadAsync(request, ended));
 
     /// <inheritdoc/>
+    public override Task<PollResponse> Poll(PollRequest request, ServerCallContext context) =>
+        AnswerAsync(request.Group, context, async ended => GroupRequests.Encode(
+            await _requests.PollAsync(request.Group, GroupRequests.PollOf(request), ended).ConfigureAwait(false)));
+
+    /// <inheritdoc/>
     public override Task Batch(
         BatchRequest request, IServerStreamWriter<BatchResponse> responseStream, ServerCallContext context) =>
         CallAnswers.RunAsync(

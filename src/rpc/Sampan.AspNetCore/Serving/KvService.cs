@@ -1,4 +1,5 @@
 using Grpc.Core;
+using Microsoft.Extensions.Hosting;
 using Sampan.Answers;
 using Sampan.Wire;
 
@@ -6,7 +7,7 @@ namespace Sampan.Serving;
 
 /// <summary>Passes the requests of programs in other languages to the key-value store.</summary>
 [BindServiceMethod(typeof(KvService), nameof(Bind))]
-internal sealed class KvService(KeyValueStore store) : Kv.KvBase
+internal sealed class KvService(KeyValueStore store, IHostApplicationLifetime lifetime) : Kv.KvBase
 {
     private readonly KeyValueRequests _requests = new(store);
 
@@ -25,4 +26,28 @@ internal sealed class KvService(KeyValueStore store) : Kv.KvBase
     /// <inheritdoc/>
     public override Task<WriteResponse> Write(WriteRequest request, ServerCallContext context) =>
         CallAnswers.RunAsync(context, ended => _requests.WriteAsync(request, ended), failure => new(failure));
+
+    /// <inheritdoc/>
+    public override Task Watch(
+        WatchRequest request, IServerStreamWriter<WatchResponse> responseStream, ServerCallContext context) =>
+        CallAnswers.RunAsync(context, ended => WatchAsync(request, responseStream, ended), failure => new(failure));
+
+    private async Task<bool> WatchAsync(
+        WatchRequest request, IServerStreamWriter<WatchResponse> responses, CancellationToken cancellation)
+    {
+        // The web server waits for open calls before it stops.
+        using var ended = CancellationTokenSource.CreateLinkedTokenSource(cancellation, lifetime.ApplicationStopping);
+        try
+        {
+            await _requests.WatchAsync(KeyValueRequests.RangeOf(request), SendAsync, ended.Token).ConfigureAwait(false);
+            return true;
+        }
+        catch (OperationCanceledException) when (lifetime.ApplicationStopping.IsCancellationRequested)
+        {
+            throw new RpcException(new Status(StatusCode.Unavailable, "The application is stopping."));
+        }
+
+        async Task SendAsync(Func<Task<WatchResponse>> read) =>
+            await responses.WriteAsync(await read().ConfigureAwait(false), ended.Token).ConfigureAwait(false);
+    }
 }

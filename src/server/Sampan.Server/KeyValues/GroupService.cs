@@ -1,3 +1,4 @@
+using Google.Protobuf;
 using Sampan.Answers;
 using Sampan.Base;
 using Sampan.Etcd.Machine;
@@ -7,6 +8,7 @@ using Sampan.Grpc.Responses;
 using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.MultiRaft.Abstractions.Writes;
+using Sampan.Placement;
 using Sampan.Queue.Hosting;
 using Sampan.Queue.Kafka;
 using Sampan.Regions;
@@ -37,6 +39,8 @@ internal sealed class GroupService(
             request.Group, call, group => ProposeAsync(group, request, call)))
         .Unary<ReadRequest, ReadResponse>("Read", (request, call) => AnswerAsync(
             request.Group, call, group => ReadAsync(group, request, call)))
+        .Unary<PollRequest, PollResponse>("Poll", (request, call) => AnswerAsync(
+            request.Group, call, group => PollAsync(group, request, call)))
         .Streaming<BatchRequest, BatchResponse>("Batch", BatchAsync)
         .Streaming<ExportRequest, SaveResponse>("Export", ExportAsync)
         .Unary<AddressesRequest, AddressesResponse>("Addresses", (_, call) => AnswerAsync(
@@ -144,6 +148,27 @@ internal sealed class GroupService(
             .ConfigureAwait(false);
         response.Answer = KeyRights.Cut(user, request.Group, request.Query, response.Answer);
         return response;
+    }
+
+    private async Task<PollResponse> PollAsync(GroupId group, PollRequest request, GrpcCall call)
+    {
+        var poll = GroupRequests.PollOf(request);
+        KeyRange? keys = KeyValuePart.Has(group) && group != RegionNumber.Placement ? poll.Keys : null;
+        await rights.CheckWatchAsync(call, keys).ConfigureAwait(false);
+
+        // The poll waits without a reservation. If its answer does not fit, the repeated poll needs no wait.
+        return await new ClientLimits(call.Response, ClientLimits.CallerOf(call))
+            .ReadAsync(expectedBytes: 0, AskAsync, static response => response.Answer.Length, call.Cancellation)
+            .ConfigureAwait(false);
+
+        async Task<PollResponse> AskAsync()
+        {
+            var answer = await requests.PollAsync(request.Group, poll, call.Cancellation).ConfigureAwait(false);
+            var user = await rights.CheckWatchAsync(call, keys).ConfigureAwait(false);
+            var refusal = UnsafeByteOperations.UnsafeWrap(answer.Refusal);
+            return GroupRequests.Encode(
+                answer with { Refusal = KeyRights.Cut(user, request.Group, ByteString.Empty, refusal).Memory });
+        }
     }
 
     private void Receive(GrpcCall call, AuthUser? user, GroupId group, ReadOnlyMemory<byte> command)

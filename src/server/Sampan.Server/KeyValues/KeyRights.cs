@@ -75,6 +75,21 @@ internal sealed class KeyRights(GrpcUsers users, TimeProvider time)
         Refuse(call, user, user is null ? null : ObjectionTo(user, keys));
     }
 
+    /// <summary>
+    /// Checks the present permissions of a call that has waited, and returns its user as <see cref="LimitedUserOf"/>
+    /// does. A watch of a group without keys needs the role <c>root</c>.
+    /// </summary>
+    public async ValueTask<AuthUser?> CheckWatchAsync(GrpcCall call, KeyRange? keys)
+    {
+        if (await users.FindAsync(call).ConfigureAwait(false) is not { IsRoot: false } user)
+        {
+            return null;
+        }
+
+        Refuse(call, user, keys is { } read ? ObjectionTo(user, new RequestedKeys(read, IsWrite: false)) : NeedsRoot);
+        return user;
+    }
+
     /// <summary>Writes a request to the audit log.</summary>
     public void Audit(GrpcCall call, string kind, string subject, bool isFrequent = false) =>
         users.Audit.Requested((call.Caller as AuthUser)?.Name, call.Peer, kind, subject, isFrequent);

@@ -26,6 +26,7 @@ internal sealed class KvService(KeyValueRequests requests, KeyRights rights, Wri
                 call, request.CountOnly ? 0 : RegionDemands.PageBytes, () => requests.ScanAsync(request, ended))))
         .Unary<WriteRequest, WriteResponse>("Write", (request, call) => AnswerAsync(
             call, request.Operations.SelectMany(KeysOf), ended => WriteAsync(request, call, ended)))
+        .Streaming<WatchRequest, WatchResponse>("Watch", WatchAsync)
         .RefuseEarly(writes.Refuses, Convert(ClientLimits.Refuse(WriteGate.Refusal)), "Write")
         .Build();
 
@@ -60,6 +61,32 @@ internal sealed class KvService(KeyValueRequests requests, KeyRights rights, Wri
         var response = await requests.WriteAsync(request, ended).ConfigureAwait(false);
         ticket.Succeed();
         return response;
+    }
+
+    private async Task WatchAsync(
+        GrpcStreamReader<WatchRequest> messages, GrpcStreamWriter<WatchResponse> responses, GrpcCall call)
+    {
+        var request = await messages.ReadAsync().ConfigureAwait(false) ?? new WatchRequest();
+        try
+        {
+            var keys = KeyValueRequests.RangeOf(request);
+            await rights.CheckWatchAsync(call, keys).ConfigureAwait(false);
+            await requests.WatchAsync(keys, read => SendAsync(keys, read), call.Cancellation).ConfigureAwait(false);
+        }
+        catch (RaftException exception)
+        {
+            throw Convert(exception);
+        }
+
+        async Task SendAsync(KeyRange keys, Func<Task<WatchResponse>> read)
+        {
+            using var lease = call.OpenLease();
+            var response = await new ClientLimits(lease, ClientLimits.CallerOf(call))
+                .ReadAsync(expectedBytes: 0, read, static one => one.CalculateSize(), call.Cancellation)
+                .ConfigureAwait(false);
+            await rights.CheckWatchAsync(call, keys).ConfigureAwait(false);
+            await responses.WriteAsync(response).ConfigureAwait(false);
+        }
     }
 
     private async ValueTask<TResponse> AnswerAsync<TResponse>(

@@ -343,7 +343,7 @@ public sealed class UserSessionTests : IDisposable
             store, user, "Groups/Propose", new() { Group = Region, Command = ByteString.CopyFrom(command) }))
         .Result.ToByteArray();
 
-    private static SampanClient Connect(TestStore store, string user) => new(new SampanClientOptions
+    internal static SampanClient Connect(TestStore store, string user) => new(new SampanClientOptions
     {
         Addresses = [.. store.Options.ClientUrls],
         UserName = user,
@@ -387,7 +387,7 @@ public sealed class UserSessionTests : IDisposable
             request);
     }
 
-    private static Method<TRequest, TResponse> MethodOf<TRequest, TResponse>(MethodType type, string path)
+    internal static Method<TRequest, TResponse> MethodOf<TRequest, TResponse>(MethodType type, string path)
         where TRequest : IMessage<TRequest>, new()
         where TResponse : IMessage<TResponse>, new() =>
         new(type, path.Split('/')[0], path.Split('/')[1], Marshal<TRequest>(), Marshal<TResponse>());
@@ -396,7 +396,7 @@ public sealed class UserSessionTests : IDisposable
         where TMessage : IMessage<TMessage>, new() =>
         new(message => message.ToByteArray(), new MessageParser<TMessage>(() => new TMessage()).ParseFrom);
 
-    private static async Task AddUsersAsync(TestStore store, params (string Key, Permission.Types.Type Type)[] ofBob)
+    internal static async Task AddUsersAsync(TestStore store, params (string Key, Permission.Types.Type Type)[] ofBob)
     {
         await store.PutAsync("ready", "yes");
         foreach (var name in (string[])["root", "alice", "bob"])

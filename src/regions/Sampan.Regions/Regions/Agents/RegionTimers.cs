@@ -15,7 +15,8 @@ namespace Sampan.Regions.Agents;
 
 /// <summary>
 /// The jobs that propose what is due by the clock: they delete expired keys, clean up after abandoned backups and
-/// writes, and let numeric operations share keys. An attempt that fails is repeated a second later.
+/// writes, and let numeric operations share keys. An attempt that fails is repeated a second later. They also end the
+/// journals that no watch uses.
 /// </summary>
 internal sealed class RegionTimers(StoreHost host, RegionStore store, TimeSpan requestTimeout)
 {
@@ -36,6 +37,7 @@ internal sealed class RegionTimers(StoreHost host, RegionStore store, TimeSpan r
 
     private Task CheckAsync()
     {
+        store.Machines.CheckJournals();
         var now = host.Time.GetUtcNow().UtcTicks;
         foreach (var (group, region) in store.Machines.All)
         {

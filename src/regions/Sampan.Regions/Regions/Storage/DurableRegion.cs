@@ -1,6 +1,7 @@
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Regions.Machine;
 using Sampan.Regions.Machine.Format;
+using Sampan.Regions.Watches;
 
 namespace Sampan.Regions.Storage;
 
@@ -17,6 +18,7 @@ internal sealed class DurableRegion : IDurableStateMachine
     private long _timeTicks;
     private ulong _written;
     private ulong _durable;
+    private ChangeJournal? _journal;
 
     /// <summary>What a region finds at the start was flushed.</summary>
     public DurableRegion(RegionMachine machine)
@@ -108,6 +110,36 @@ internal sealed class DurableRegion : IDurableStateMachine
         }
     }
 
+    /// <summary>The changes for watches; null if the region has none. Any thread.</summary>
+    public ChangeJournal? Journal
+    {
+        get
+        {
+            lock (_gate)
+            {
+                return _journal;
+            }
+        }
+    }
+
+    /// <summary>Returns the journal, which begins with the next call of <see cref="Apply"/>. Any thread.</summary>
+    public ChangeJournal EnsureJournal(Func<ulong> drawId)
+    {
+        lock (_gate)
+        {
+            return _journal ??= new ChangeJournal(drawId());
+        }
+    }
+
+    /// <summary>Ends the journal. The next poll begins another one, in which all keys are stale. Any thread.</summary>
+    public void EndJournal()
+    {
+        lock (_gate)
+        {
+            _journal = null;
+        }
+    }
+
     /// <summary>Returns the requests since the previous call. Any thread.</summary>
     public RegionLoad.Measured TakeLoad()
     {
@@ -130,6 +162,8 @@ internal sealed class DurableRegion : IDurableStateMachine
     public int Apply(ApplyContext context, ReadOnlySpan<Command> commands)
     {
         var stored = _deadlines.StoredMessages;
+        var journal = Journal;
+        _machine.Changed.IsOn = journal is not null;
         var applied = _machine.Apply(context, commands);
         lock (_gate)
         {
@@ -141,6 +175,12 @@ internal sealed class DurableRegion : IDurableStateMachine
 
             _written = _machine.WrittenIndex;
             (_report, _deadlines, _timeTicks) = (_machine.Report, _machine.Deadlines, _machine.TimeTicks);
+        }
+
+        // A poll that this wakes must find the new range.
+        if (_machine.Changed.Take() is { } changes)
+        {
+            journal?.Add(changes);
         }
 
         if (_deadlines.StoredMessages != stored)
@@ -168,6 +208,9 @@ internal sealed class DurableRegion : IDurableStateMachine
     public void Install(ISnapshotSource snapshot)
     {
         _machine.Install(snapshot);
+
+        // The snapshot skips commands.
+        EndJournal();
         lock (_gate)
         {
             _written = _machine.WrittenIndex;

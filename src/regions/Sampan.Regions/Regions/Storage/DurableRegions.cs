@@ -87,6 +87,19 @@ internal sealed class DurableRegions : IStateMachineFactory
         Database?.ForgetRejection(group);
     }
 
+    /// <summary>Divides the memory among the journals, and ends unused ones. Called once a second.</summary>
+    public void CheckJournals()
+    {
+        var journals = Math.Max(1, _regions.Count(pair => pair.Value.Journal is not null));
+        foreach (var (_, region) in _regions)
+        {
+            if (region.Journal?.Check(journals) == false)
+            {
+                region.EndJournal();
+            }
+        }
+    }
+
     /// <summary>Whether a region has applied so many entries that are not durable yet; never for 0.</summary>
     public bool HasUnflushed(ulong entries) =>
         entries > 0 && _regions.Any(pair => pair.Value.WrittenIndex >= pair.Value.DurableIndex + entries);
