@@ -14,7 +14,7 @@ namespace Sampan.Lives.Tests.Embedded;
 
 /// <summary>The regions of embedded stores split, move and are rescued.</summary>
 [Collection(Simulator.Shared)]
-[Trait("Level", "Slow")]
+[Trait("Level", "Nightly"), Trait("Part", "seeds")]
 public sealed class RegionTests(Simulator simulator)
 {
     private static readonly GroupId _first = RegionNumber.ToGroup(RegionNumber.First);

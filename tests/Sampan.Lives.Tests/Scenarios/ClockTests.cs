@@ -6,7 +6,7 @@ namespace Sampan.Lives.Tests.Scenarios;
 
 /// <summary>The wrong clock of a minority expires nothing, and operators see wrong clocks.</summary>
 [Collection(Simulator.Shared)]
-[Trait("Level", "Slow")]
+[Trait("Level", "Nightly"), Trait("Part", "seeds")]
 public sealed class ClockTests(Simulator simulator)
 {
     [Theory]

@@ -7,7 +7,7 @@ namespace Sampan.Lives.Tests.Scenarios;
 
 /// <summary>All groups follow the list of members.</summary>
 [Collection(Simulator.Shared)]
-[Trait("Level", "Slow")]
+[Trait("Level", "Nightly"), Trait("Part", "seeds")]
 public sealed class MemberListTests(Simulator simulator)
 {
     [Fact]

@@ -14,7 +14,7 @@ namespace Sampan.Lives.Tests.Scenarios;
 
 /// <summary>Offsets count messages in each life of a partition, and a running consumer skips none of them.</summary>
 [Collection(Simulator.Shared)]
-[Trait("Level", "Slow")]
+[Trait("Level", "Nightly"), Trait("Part", "seeds")]
 public sealed class OffsetTests(Simulator simulator)
 {
     private const long Clock = 1_000_000_000_000_000;

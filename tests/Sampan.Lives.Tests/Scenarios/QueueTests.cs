@@ -16,7 +16,7 @@ namespace Sampan.Lives.Tests.Scenarios;
 
 /// <summary>The queue works as usual after a disaster, and while a link is broken.</summary>
 [Collection(Simulator.Shared)]
-[Trait("Level", "Slow")]
+[Trait("Level", "Nightly"), Trait("Part", "seeds")]
 public sealed class QueueTests(Simulator simulator)
 {
     [Theory]

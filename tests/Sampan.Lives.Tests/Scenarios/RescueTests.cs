@@ -8,7 +8,7 @@ namespace Sampan.Lives.Tests.Scenarios;
 
 /// <summary>A rescue continues each region that cannot continue by itself.</summary>
 [Collection(Simulator.Shared)]
-[Trait("Level", "Slow")]
+[Trait("Level", "Nightly"), Trait("Part", "seeds")]
 public sealed class RescueTests(Simulator simulator)
 {
     [Theory]

@@ -13,7 +13,7 @@ namespace Sampan.Lives.Tests.Scenarios;
 
 /// <summary>A recovery keeps whole writes across regions, or says that totals can be wrong.</summary>
 [Collection(Simulator.Shared)]
-[Trait("Level", "Slow")]
+[Trait("Level", "Nightly"), Trait("Part", "seeds")]
 public sealed class SecondSiteTests(Simulator simulator)
 {
     [Theory]

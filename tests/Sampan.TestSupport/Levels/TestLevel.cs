@@ -24,7 +24,7 @@ public static class TestLevel
 
     /// <summary>
     /// Returns how many of its cases a sweep tries: a fifth in the quick level, and otherwise all of them. Such a test
-    /// has the trait <c>Level=Sweep</c>, which makes it run in the slow level too.
+    /// has the trait <c>Level=Sweep</c>, which makes it run in the nightly part <c>seeds</c> too.
     /// </summary>
     public static int Cases(int all) => (all + Stride - 1) / Stride;
 

@@ -9,7 +9,7 @@ namespace Sampan.Messages.Tests;
 
 /// <summary>Purpose: other transactions, schemas and frozen instances do not hold a message back.</summary>
 [Collection(DatabaseCollection.Name)]
-[Trait("Level", "Slow")]
+[Trait("Level", "Nightly"), Trait("Part", "services")]
 public sealed class OutboxLockTests(Databases databases, SharedQueue queue) : IClassFixture<SharedQueue>
 {
     [PostgresFact]

@@ -9,7 +9,7 @@ namespace Sampan.Messages.Tests;
 
 /// <summary>Purpose: in MariaDB and MySQL, a transaction waits only for its own keys, and finds its tables.</summary>
 [Collection(DatabaseCollection.Name)]
-[Trait("Level", "Slow")]
+[Trait("Level", "Nightly"), Trait("Part", "services")]
 public sealed class OutboxMySqlTests(Databases databases, SharedQueue queue) : IClassFixture<SharedQueue>
 {
     private const string Both = "MariaDbContext MySqlContext";

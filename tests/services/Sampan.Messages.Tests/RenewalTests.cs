@@ -9,7 +9,7 @@ using Sampan.TestSupport.Clocks;
 namespace Sampan.Messages.Tests;
 
 /// <summary>Purpose: all clients of a running service use renewed certificates.</summary>
-[Trait("Level", "Slow")]
+[Trait("Level", "Nightly"), Trait("Part", "services")]
 public sealed class RenewalTests : IDisposable
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("sampan-renewal-").FullName;

@@ -20,7 +20,7 @@ namespace Sampan.Server.Tests.Queue;
 /// Purpose: the queue follows the members of a cluster. After a rescue, a recovery or a restore, it works again, and
 /// with <c>kafka-skip-offsets</c> set to <c>clock</c>, it gives no offset and no ID a second meaning.
 /// </summary>
-[Trait("Level", "Slow")]
+[Trait("Level", "Nightly"), Trait("Part", "queue")]
 public sealed partial class QueueLossTests : IAsyncLifetime
 {
     private const long ClockMin = 1_000_000_000_000_000;
