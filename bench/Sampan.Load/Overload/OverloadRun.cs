@@ -14,12 +14,13 @@ internal sealed class OverloadRun : IDisposable
 {
     /// <summary>The first lines of the table.</summary>
     public const string Head =
-        "| System | Load | Sent per second | Succeeded per second | Of the best rate | p99, ms | Refused "
-        + "| p99 of refusals, ms | Unknown | Peak memory, MiB |\n|---|---|--:|--:|--:|--:|--:|--:|--:|--:|";
+        "| System | Load | Sent per second | Succeeded per second | Of the best rate | p99, ms "
+        + "| p99 with the onset, ms | Refused | p99 of refusals, ms | Unknown | Peak memory, MiB |\n"
+        + "|---|---|--:|--:|--:|--:|--:|--:|--:|--:|--:|";
 
     private const int Members = 3, Connections = 6, StreamsMax = 4000;
 
-    // At twice its best rate, a member needs up to five seconds to tell an overload from a burst.
+    // A member needs about two seconds to tell an overload from a burst, and then works off the calls in the network.
     private const int OnsetSeconds = 6;
     private const int WarmingSeconds = 3;
 
@@ -161,6 +162,7 @@ internal sealed class OverloadRun : IDisposable
             CultureInfo.InvariantCulture,
             $"| {_system} | {char.ToUpperInvariant(load[0])}{load[1..]} | {calls.Length / (from + _seconds):N0} "
             + $"| {rate:N0} | {rate / best:F2} | {P99Of(measured, Outcome.Succeeded):N0} "
+            + $"| {P99Of(from == OnsetSeconds ? calls : [], Outcome.Succeeded):N0} "
             + $"| {calls.Count(call => call.Outcome == Outcome.Refused):N0} | {P99Of(measured, Outcome.Refused):N0} "
             + $"| {calls.Count(call => call.Outcome == Outcome.Unknown):N0} | {DescribeMemory()} |"));
     }

@@ -42,9 +42,11 @@ internal static class EtcdServices
         var leases = new LeaseRequests(requests.Group);
         var leader = new LeaderLoss(requests, time);
         var queues = new QueueCalls(requests, quota, new OwnerQueue(observers.Waits));
+        var lag = new ApplyLag(() => requests.Status is { } now ? (now.CommitIndex, now.AppliedIndex) : default, time);
+        var writes = new WriteGate(options.WaitingWrites, time) { Lag = lag };
         return
         [
-            new KvService(requests, quota, new WriteGate(options.WaitingWrites, time)).Build(Find("KV")),
+            new KvService(requests, quota, writes).Build(Find("KV")),
             new ClusterService(requests, audit).Build(Find("Cluster")),
             new MaintenanceService(requests, quota, observers.Alarms, time).Build(Find("Maintenance")),
             new WatchService(requests, observers.Watches, leader, time).Build(Find("Watch")),

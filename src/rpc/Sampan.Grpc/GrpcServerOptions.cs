@@ -3,6 +3,9 @@ namespace Sampan.Grpc;
 /// <summary>The limits for the calls of a server.</summary>
 internal sealed record GrpcServerOptions
 {
+    /// <summary>The default of <see cref="CallsMax"/>.</summary>
+    public const int UsualCallsMax = 1 << 16;
+
     /// <summary>
     /// The maximum size of a request message in bytes, before and after decompression. A larger one is answered with
     /// RESOURCE_EXHAUSTED before it is read.
@@ -39,7 +42,7 @@ internal sealed record GrpcServerOptions
     public IReadOnlyList<KeyValuePair<string, string>> RefusalTrailers { get; init; } = [];
 
     /// <summary>The maximum number of concurrent calls. Further ones are answered with RESOURCE_EXHAUSTED.</summary>
-    public int CallsMax { get; init; } = 1 << 16;
+    public int CallsMax { get; init; } = UsualCallsMax;
 
     /// <summary>
     /// The time in which the client of a unary method must read a response above 64 KiB, in addition to the time that

@@ -65,9 +65,11 @@ internal sealed record MemoryBudget
         }
     }
 
-    /// <summary>Lowers the limits of a store if the process has little memory.</summary>
+    /// <summary>Adapts the limits of a store to the memory of the process.</summary>
     public StoreOptions Fit(StoreOptions options) => options with
     {
+        // Clients must reach the limit of open calls first, because only that one keeps a reserve for careful clients.
+        RequestsMax = Math.Max(options.RequestsMax, 2 * FitCalls(GrpcServerOptions.UsualCallsMax)),
         RequestBytesMax = Fit(options.RequestBytesMax, share: 8, options.CommandBytesMax),
         PeerBytesMax = Fit(options.PeerBytesMax, share: 16, options.CommandBytesMax),
         LogQueueBytesMax = Fit(options.LogQueueBytesMax, share: 16, options.CommandBytesMax),
@@ -78,7 +80,7 @@ internal sealed record MemoryBudget
     /// <summary>Lowers the limits of requests if the process has little memory.</summary>
     public GrpcServerOptions Fit(GrpcServerOptions options) => options with
     {
-        CallsMax = (int)Fit(options.CallsMax, share: 4 * ConnectionLoad.CallBytes, least: 1024),
+        CallsMax = FitCalls(options.CallsMax),
         BodyBytesMax = Fit(options.BodyBytesMax, share: 8, options.ReceiveBytesMax),
         ConnectionBodyBytesMax = Fit(options.ConnectionBodyBytesMax, share: 8, options.ReceiveBytesMax),
     };
@@ -93,6 +95,8 @@ internal sealed record MemoryBudget
     /// <summary>Creates the budget of all responses. The largest response can have all data of the quota.</summary>
     public ResponseBudget CreateResponses(TimeProvider time) =>
         new(Fit(ResponseBudget.TotalBytesMax, share: 8, least: 1), time) { ResponseBytesMax = TotalBytes / 3 };
+
+    private int FitCalls(int calls) => (int)Fit(calls, share: 4 * ConnectionLoad.CallBytes, least: 1024);
 
     private long Fit(long limitBytes, int share, long least) =>
         Math.Min(limitBytes, Math.Max(least, TotalBytes / share));

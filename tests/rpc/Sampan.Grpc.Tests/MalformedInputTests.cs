@@ -66,6 +66,25 @@ public sealed class MalformedInputTests
         await AssertServesAsync(connection, 3);
     }
 
+    /// <summary>The body cannot be parsed, so a parser would answer with INTERNAL.</summary>
+    [Fact]
+    public async Task An_excess_write_is_not_parsed_even_if_its_body_is_late()
+    {
+        var begun = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        var time = new WatchedTimers(begun);
+        await using var server = await ParrotServer.StartAsync(
+            parrot => parrot.Unary<Phrase, Phrase>("Say", (request, _) => new(request))
+                .RefuseEarly(_ => true, new GrpcException(GrpcStatusCode.ResourceExhausted, "excess"), "Say"),
+            time);
+        await using var connection = await Http2Connection.OpenAsync(server.Address);
+        await connection.SendHeadersAsync(1, Http2Connection.CallHeaders("Say"));
+        await begun.Task;
+
+        await connection.SendDataAsync(1, Convert.FromHexString("00000000020aff"), endsStream: true);
+
+        AssertStatus(await connection.ReadAnswerAsync(1), 8, "excess");
+    }
+
     /// <summary>
     /// A message that is too large is refused after its prefix has arrived, before the message itself.
     /// </summary>
@@ -373,6 +392,22 @@ public sealed class MalformedInputTests
         catch (IOException)
         {
             // The connection was reset, so it is closed too.
+        }
+    }
+
+    // Reports when a call begins to wait for its body.
+    private sealed class WatchedTimers(TaskCompletionSource begun) : TimeProvider
+    {
+        private readonly TimeSpan _receiveTimeout = new GrpcServerOptions { ReceiveBytesMax = 1 }.ReceiveTimeout;
+
+        public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period)
+        {
+            if (dueTime == _receiveTimeout)
+            {
+                begun.TrySetResult();
+            }
+
+            return base.CreateTimer(callback, state, dueTime, period);
         }
     }
 }

@@ -33,6 +33,76 @@ public sealed class WriteGateTests
         Assert.Equal(1000, store.Ended.Count(write => write.IsApplied));
     }
 
+    /// <summary>Each pause, like one of the garbage collector, shrinks the window, which then grows again.</summary>
+    [Fact]
+    public async Task Pauses_of_the_store_do_not_hide_an_overload()
+    {
+        var store = new GatedStore();
+        await store.RunAsync(4000, () =>
+        {
+            store.Capacity = store.NowMs % 750 is >= 260 and < 420 ? 0 : WritesPerStep;
+            store.Send("flood", WritesPerStep * 3 / 2);
+        });
+
+        var refused = store.Ended.First(write => !write.IsApplied);
+        Assert.InRange(refused.SentMs + refused.LatencyMs, 1500, 3000);
+    }
+
+    [Fact]
+    public async Task An_overload_that_returns_is_recognized_sooner()
+    {
+        var store = new GatedStore();
+        await store.RunAsync(2500, Flood);
+        await store.RunAsync(2000);
+        store.Ended.Clear();
+
+        await store.RunAsync(2000, Flood);
+
+        Assert.All(store.Ended, write => Assert.InRange(write.LatencyMs, 0, 500));
+
+        void Flood() => store.Send("flood", 2 * WritesPerStep);
+    }
+
+    [Fact]
+    public async Task A_replica_that_is_behind_refuses_the_flood_until_it_has_caught_up()
+    {
+        var store = new GatedStore();
+        await store.RunAsync(2500, Send);
+        store.LagMs = 500;
+        await store.RunAsync(2000, Send);
+        store.LagMs = 0;
+        await store.RunAsync(2000, Send);
+
+        var flood = store.Ended.FindAll(write => write is { Client: "flood", IsApplied: true });
+        Assert.DoesNotContain(flood, write => write.SentMs is >= 2600 and < 4500);
+        var later = flood.FindAll(write => write.SentMs is >= 5000 and < 6000);
+        Assert.InRange(later.Count, 90 * WritesPerStep, 110 * WritesPerStep);
+        Assert.All(later, write => Assert.InRange(write.LatencyMs, 0, 150));
+        Assert.DoesNotContain(store.Ended, write => write is { Client: "careful", IsApplied: false });
+
+        void Send()
+        {
+            store.Send("flood", 2 * WritesPerStep);
+            store.Send("careful", store.NowMs % 100 == 0 ? 1 : 0);
+        }
+    }
+
+    [Fact]
+    public async Task A_shrinking_window_is_no_overload()
+    {
+        var store = new GatedStore { Capacity = 100 };
+        await store.RunAsync(1000, Send);
+        while (store.Capacity > 12)
+        {
+            store.Capacity = store.Capacity * 4 / 5;
+            await store.RunAsync(250, Send);
+        }
+
+        Assert.DoesNotContain(store.Ended, write => !write.IsApplied);
+
+        void Send() => store.Send("a", 1800 - store.Open);
+    }
+
     [Theory]
     [InlineData(1000, 10)]
     [InlineData(4000, 10)]

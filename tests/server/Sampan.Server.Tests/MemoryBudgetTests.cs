@@ -76,7 +76,12 @@ public sealed class MemoryBudgetTests
         tiny.Fit(calls).Validate();
 
         var large = new MemoryBudget { TotalBytes = 4096 * MiB };
-        Assert.Equal(store, large.Fit(store));
+        Assert.Equal(store, large.Fit(store) with { RequestsMax = store.RequestsMax });
+
+        // One group can use 8/9 of the requests of a store. That limit has no reserve for careful clients.
+        Assert.All(
+            [tiny, small, large],
+            memory => Assert.InRange(memory.Fit(calls).CallsMax, 1, memory.Fit(store).RequestsMax / 9 * 8));
         Assert.Equal(calls, large.Fit(calls));
         var answers = new EtcdServiceOptions
         {

@@ -30,16 +30,23 @@ internal sealed class WriteGate(WaitingMemory memory, TimeProvider time, int tar
     private readonly LinkedList<WriteTicket> _running = [];
     private readonly Dictionary<string, LinkedListNode<Line>> _lines = new(StringComparer.Ordinal);
     private readonly LinkedList<Line> _turns = [];
+
+    // The connections with a recent refusal, and its tick.
+    private readonly Dictionary<string, long> _flooding = new(StringComparer.Ordinal);
     private long _runningBytes;
     private int _waiting;
     private long _finished;
     private GateState _before;
     private (long All, long Working) _ticks;
-    private int _behindTicks;
+    private QueueGrowth _growth;
+    private bool _wasLagging;
 
-    // Above zero during an overload: the ticks without a refusal that remain until it ends.
-    private int _overloadTicks;
+    // The ticks since the last refusal of an overload. They are counted only up to their initial value.
+    private int _quietTicks = OverloadRules.WaryTicks;
     private ITimer? _timer;
+
+    /// <summary>The lag of the replica that answers the writes; null if they go to many groups.</summary>
+    public ApplyLag? Lag { get; init; }
 
     /// <summary>The number of waiting writes.</summary>
     public int Waiting
@@ -52,6 +59,10 @@ internal sealed class WriteGate(WaitingMemory memory, TimeProvider time, int tar
             }
         }
     }
+
+    private bool IsOverloaded => _quietTicks < OverloadRules.QuietTicks;
+
+    private bool IsWary => _quietTicks < OverloadRules.WaryTicks;
 
     /// <summary>Whether a write of a connection would be refused now. This saves the work of parsing it.</summary>
     public bool Refuses(string connection)
@@ -69,24 +80,24 @@ internal sealed class WriteGate(WaitingMemory memory, TimeProvider time, int tar
         var ticket = new WriteTicket(this, connection, WriteBytes + sizeBytes) { TimeLimit = caller.TimeLimit };
         lock (_gate)
         {
+            if (RefuseExcess(connection))
+            {
+                return default;
+            }
+
             if (_waiting == 0 && HasRoomFor(ticket))
             {
                 Run(ticket);
                 return new(ticket);
             }
 
-            if (_overloadTicks == 0)
+            if (!IsOverloaded && !TryTakeMemory(ticket, CallBytes + sizeBytes))
             {
-                ticket.MemoryBytes = memory.TryTake(CallBytes + sizeBytes) ? CallBytes + sizeBytes : 0;
-                if (ticket.MemoryBytes == 0)
+                BeginOverload();
+                if (RefuseExcess(connection))
                 {
-                    BeginOverload();
+                    return default;
                 }
-            }
-
-            if (RefuseExcess(connection))
-            {
-                return default;
             }
 
             return WaitAsync(ticket, Enqueue(ticket), cancellation);
@@ -128,21 +139,49 @@ internal sealed class WriteGate(WaitingMemory memory, TimeProvider time, int tar
     private bool HasRoomFor(WriteTicket ticket) =>
         _running.Count < RunningMin || _runningBytes + ticket.CostBytes <= _window.Bytes;
 
-    private bool RefuseExcess(string connection)
+    private bool TryTakeMemory(WriteTicket ticket, long bytes)
     {
-        if (_overloadTicks == 0 || !_lines.TryGetValue(connection, out var line)
-            || line.Value.Bytes < OverloadRules.ShareOf(_window.Bytes, _turns.Count))
+        ticket.MemoryBytes = memory.TryTake(bytes) ? bytes : 0;
+        return ticket.MemoryBytes > 0;
+    }
+
+    private bool RefuseExcess(string connection) =>
+        Refuse(connection, _lines.TryGetValue(connection, out var line) ? line.Value.Bytes : 0);
+
+    private bool Refuse(string connection, long waitingBytes)
+    {
+        if (!IsOverloaded)
         {
             return false;
         }
 
-        _overloadTicks = OverloadRules.QuietTicks;
+        var shareBytes = OverloadRules.ShareOf(_window.Bytes, _turns.Count);
+        if (!OverloadRules.Refuses(waitingBytes, shareBytes, _flooding.ContainsKey(connection), MeasureLag()))
+        {
+            return false;
+        }
+
+        _flooding[connection] = _ticks.All;
+        _quietTicks = 0;
         return true;
+    }
+
+    private bool MeasureLag()
+    {
+        var isLagging = Lag?.IsLong() == true;
+        if (_wasLagging && !isLagging)
+        {
+            _window.ForgetLatency();
+        }
+
+        _wasLagging = isLagging;
+        return isLagging;
     }
 
     private void BeginOverload()
     {
-        _overloadTicks = OverloadRules.QuietTicks;
+        _quietTicks = 0;
+        KeepTicking();
         var share = OverloadRules.ShareOf(_window.Bytes, _turns.Count);
         foreach (var line in _turns)
         {
@@ -203,7 +242,9 @@ internal sealed class WriteGate(WaitingMemory memory, TimeProvider time, int tar
         {
             _turns.Remove(line);
             _turns.AddLast(line);
-            EndWait(next, isAdmitted: true);
+
+            // The replica can have fallen behind while the write waited.
+            EndWait(next, isAdmitted: !Refuse(next.Connection, waitingBytes: 0));
         }
     }
 
@@ -226,7 +267,7 @@ internal sealed class WriteGate(WaitingMemory memory, TimeProvider time, int tar
 
     private void KeepTicking()
     {
-        if (_waiting > 0 || _overloadTicks > 0)
+        if (_waiting > 0 || IsWary)
         {
             _timer ??= time.CreateTimer(_ => Tick(), state: null, OverloadRules.Tick, Timeout.InfiniteTimeSpan);
         }
@@ -238,12 +279,19 @@ internal sealed class WriteGate(WaitingMemory memory, TimeProvider time, int tar
         {
             _timer?.Dispose();
             _timer = null;
-            var now = new GateState(_waiting, _finished, _window.Bytes);
-            _behindTicks = OverloadRules.CountBehind(_behindTicks, _before, now);
+            var now = new GateState(_waiting, _running.Count, _finished, _window.Bytes);
+            _growth = OverloadRules.Follow(_growth, _before, now);
             _ticks.All++;
             _ticks.Working += now.Finished > _before.Finished ? 1 : 0;
             _before = now;
-            _overloadTicks = Math.Max(0, _overloadTicks - 1);
+            _quietTicks = Math.Min(_quietTicks + 1, OverloadRules.WaryTicks);
+            foreach (var (connection, refusedAt) in _flooding)
+            {
+                if (refusedAt < _ticks.All - 1)
+                {
+                    _flooding.Remove(connection);
+                }
+            }
 
             var waiting = _turns.SelectMany(line => line.Tickets).ToList();
             var workingTicks = waiting.Select(one => _ticks.Working - one.BeginTicks.Working).DefaultIfEmpty().Max();
@@ -256,7 +304,7 @@ internal sealed class WriteGate(WaitingMemory memory, TimeProvider time, int tar
                 EndWait(ticket, isAdmitted: false);
             }
 
-            if (OverloadRules.IsOverloaded(_waiting, _behindTicks, workingTicks, isOneLate: late.Count > 0))
+            if (late.Count > 0 || OverloadRules.IsOverloaded(_waiting, _growth, workingTicks, IsWary))
             {
                 BeginOverload();
             }

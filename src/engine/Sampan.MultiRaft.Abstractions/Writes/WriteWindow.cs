@@ -22,6 +22,9 @@ internal sealed class WriteWindow(TimeSpan targetMin)
     /// <summary>The latency at which the window keeps its size.</summary>
     public TimeSpan Target => 2 * _ownLatency > targetMin ? 2 * _ownLatency : targetMin;
 
+    /// <summary>Restores the usual target, because the slow writes so far had another cause than the disk.</summary>
+    public void ForgetLatency() => _ownLatency = TimeSpan.Zero;
+
     /// <summary>Adapts the window to a write that has succeeded.</summary>
     /// <param name="costBytes">What the write has counted as.</param>
     /// <param name="latency">Its time in the store.</param>

@@ -25,17 +25,13 @@ internal abstract class SingleHandler<TRequest, TResponse> : MethodHandler
             await call.CheckCallerAsync().ConfigureAwait(false);
 
             // A small body has usually arrived completely with its headers. Then nothing is awaited here.
-            var hasArrived = TryRead(call, out var result) && result.IsCompleted;
-            if (hasArrived && Writes is var (refuses, refusal) && refuses(call.Connection))
+            var (isAccepted, request) = TryRead(call, out var result) && result.IsCompleted
+                ? Take(call, result.Buffer)
+                : await ReadAsync(call, result.Buffer).ConfigureAwait(false);
+            if (!isAccepted)
             {
-                call.Body.AdvanceTo(result.Buffer.End);
-                call.Fail(refusal);
                 return;
             }
-
-            var request = hasArrived
-                ? TakeOnly(call, result.Buffer)
-                : await ReadAsync(call, result.Buffer).ConfigureAwait(false);
 
             // No variable keeps the response while its encoded bytes wait for the client.
             await SendAsync(call, await _handler(request, call).ConfigureAwait(false)).ConfigureAwait(false);
@@ -70,12 +66,19 @@ internal abstract class SingleHandler<TRequest, TResponse> : MethodHandler
         }
     }
 
-    private TRequest TakeOnly(GrpcCall call, ReadOnlySequence<byte> buffer)
+    // Decodes a complete body, or answers the call with the refusal of an overload.
+    private (bool IsAccepted, TRequest Request) Take(GrpcCall call, ReadOnlySequence<byte> buffer)
     {
         try
         {
+            if (Writes is var (refuses, refusal) && refuses(call.Connection))
+            {
+                call.Fail(refusal);
+                return default;
+            }
+
             call.CountBody(buffer.Length);
-            return Decode(call.TakeOnly(buffer));
+            return (true, Decode(call.TakeOnly(buffer)));
         }
         finally
         {
@@ -85,7 +88,7 @@ internal abstract class SingleHandler<TRequest, TResponse> : MethodHandler
 
     // Reads a body that arrives in parts. It is checked while it grows, so that a body that is too large is refused
     // before it is received completely.
-    private async ValueTask<TRequest> ReadAsync(GrpcCall call, ReadOnlySequence<byte> seen)
+    private async ValueTask<(bool IsAccepted, TRequest Request)> ReadAsync(GrpcCall call, ReadOnlySequence<byte> seen)
     {
         var body = call.Body;
         if (!seen.IsEmpty)
@@ -102,9 +105,13 @@ internal abstract class SingleHandler<TRequest, TResponse> : MethodHandler
                 var result = await body.ReadAsync(limit.Token).ConfigureAwait(false);
                 if (result.IsCompleted)
                 {
-                    var request = TakeOnly(call, result.Buffer);
-                    await call.CheckCallerAsync().ConfigureAwait(false);
-                    return request;
+                    var taken = Take(call, result.Buffer);
+                    if (taken.IsAccepted)
+                    {
+                        await call.CheckCallerAsync().ConfigureAwait(false);
+                    }
+
+                    return taken;
                 }
 
                 Check(call, result.Buffer);

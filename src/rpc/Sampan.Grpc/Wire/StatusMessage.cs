@@ -10,7 +10,7 @@ internal static class StatusMessage
 {
     public static string Encode(string text)
     {
-        if (text.All(IsPlain))
+        if (!text.AsSpan().ContainsAnyExceptInRange(' ', '~') && !text.Contains('%', StringComparison.Ordinal))
         {
             return text;
         }

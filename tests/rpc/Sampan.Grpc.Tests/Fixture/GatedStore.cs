@@ -19,13 +19,16 @@ internal sealed class GatedStore
 
     /// <summary>Creates an idle store.</summary>
     public GatedStore(long waitingBytes = 48 << 20) =>
-        _gate = new WriteGate(new WaitingMemory(waitingBytes), _time);
+        _gate = new WriteGate(new WaitingMemory(waitingBytes), _time) { Lag = new ApplyLag(GetIndexes, _time) };
 
     /// <summary>The time.</summary>
     public int NowMs { get; private set; }
 
     /// <summary>What each write takes at least.</summary>
     public int SyncMs { get; set; } = StepMs;
+
+    /// <summary>How long committed entries wait for those of other members.</summary>
+    public int LagMs { get; set; }
 
     /// <summary>How long the clients wait for an answer.</summary>
     public TimeSpan? TimeLimit { get; init; }
@@ -34,7 +37,7 @@ internal sealed class GatedStore
     public int SizeBytes { get; init; } = 100;
 
     /// <summary>The writes that this store can apply in a step.</summary>
-    public int Capacity { get; init; } = WritesPerStep;
+    public int Capacity { get; set; } = WritesPerStep;
 
     /// <summary>The number of writes that have not ended.</summary>
     public int Open => _waiting.Count + _running.Count;
@@ -69,7 +72,10 @@ internal sealed class GatedStore
         }
     }
 
-    private bool IsSynced(int admittedMs) => NowMs - admittedMs >= SyncMs;
+    private bool IsSynced(int admittedMs) => NowMs - admittedMs >= SyncMs + LagMs;
+
+    // The group commits one entry in each millisecond.
+    private (ulong Committed, ulong Applied) GetIndexes() => ((ulong)NowMs, (ulong)(NowMs - LagMs));
 
     private async Task CollectAsync()
     {
