@@ -38,7 +38,7 @@ public sealed class ConfigFileTests : IDisposable
         var values = Enumerable.Range(0, 200_000).Select(number => $"\"{number}\":{number}");
         await File.WriteAllTextAsync(path, $"{{\"Empty\":{{}},\"A\":{{{string.Join(',', values)}}}}}");
         var read = ConfigFile.Read(path).Values;
-        Assert.Equal(200_000, read.Count);
+        Assert.Equal(200_001, read.Count);
         Assert.Contains(new KeyValuePair<string, string?>("A:7", "7"), read);
     }
 

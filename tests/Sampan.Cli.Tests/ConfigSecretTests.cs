@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Security.Cryptography;
 using System.Text;
+using System.Text.Json.Nodes;
 using Sampan.TestClusters;
 using Sampan.TestSupport.Processes;
 
@@ -45,6 +46,35 @@ public sealed class ConfigSecretTests(SharedClusters clusters) : IAsyncLifetime
         await RunAsync("import orders ~/plain.json", "Release 3");
         Assert.DoesNotContain("Old", await RunAsync("get orders", "New"), StringComparison.Ordinal);
         await RunAsync("get orders Pin --private-key ~/recovery.key", "1234");
+    }
+
+    [Fact]
+    public async Task The_secret_of_an_item_moves_with_that_item_and_never_passes_to_another()
+    {
+        await RunAsync("readers add orders ~/recovery.pub", "recovery");
+        await SetAsync("1234"u8.ToArray(), code: 0);
+        var pin = JsonNode.Parse(await RunAsync("get orders -w json"))!["Pin"]!.ToJsonString();
+        await WriteAsync($$"""{"Banks":[{"Url":"alpha"},{"Url":"beta","Key":{{pin}}}]}""");
+        await RefusedAsync("import orders ~/banks.json", "Banks:1:Key has the secret of Pin.");
+        await RunAsync("import orders ~/banks.json --private-key ~/recovery.key", "Release 2");
+        var export = JsonNode.Parse(await RunAsync("get orders -w json"))!;
+
+        await WriteAsync("""{"Banks":[{"Url":"beta"},{"Url":"gamma"}]}""");
+        await RefusedAsync("import orders ~/banks.json", "lacks its secret Banks:1:Key");
+        await WriteAsync("""{"Banks":[{"Url":"alpha"},{"Url":"beta"}]}""");
+        await RunAsync("import orders ~/banks.json", "already has these values");
+
+        export["Banks"]!.AsArray().RemoveAt(0);
+        await WriteAsync(export.ToJsonString());
+        await RunAsync("import orders ~/banks.json --private-key ~/recovery.key", "Release 3");
+        Assert.Equal("1234\n", await RunAsync("get orders Banks:0:Key --private-key ~/recovery.key"));
+        await RefusedAsync("get orders Banks:1:Key", "has no value");
+
+        await WriteAsync("""{"Banks":[]}""");
+        await RunAsync("import orders ~/banks.json", "Release 4");
+        await RefusedAsync("get orders Banks:0:Key", "has no value");
+
+        Task WriteAsync(string text) => File.WriteAllTextAsync($"{_folder}/banks.json", text);
     }
 
     [Fact]

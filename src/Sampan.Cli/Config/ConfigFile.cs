@@ -10,13 +10,16 @@ internal static class ConfigFile
     // More than a release can have.
     private const int BytesMax = 16 * 1024 * 1024;
 
+    // A map of tenants can exceed the size of one release.
+    private const int ExpandedBytesMax = 4 * BytesMax;
+
     /// <summary>Returns its values and its shape.</summary>
     /// <exception cref="PublishException">The file cannot be read; the message names the line.</exception>
     public static DocumentText Read(string path)
     {
         try
         {
-            return DocumentText.Parse(TextFile.Read(path, BytesMax), path);
+            return DocumentText.Parse(TextFile.Read(path, BytesMax), path, ExpandedBytesMax);
         }
         catch (InvalidDataException exception)
         {

@@ -3,6 +3,7 @@ using System.CommandLine.Parsing;
 using Sampan.Cli.Commands;
 using Sampan.Cli.Connections;
 using Sampan.Documents;
+using Sampan.Operations.Documents;
 using Sampan.Secrets;
 
 namespace Sampan.Cli.Config;
@@ -98,6 +99,7 @@ internal sealed class ConfigSetCommand
         {
             Description = "Also replaces values that have changed since the file was exported.",
         };
+        var key = ConfigCommand.PrivateKey("Moves the secrets that have another name or position in the file.");
         var command = new ExplainedCommand(
             "import",
             "Replaces all values with the values of a JSON file.",
@@ -110,14 +112,15 @@ internal sealed class ConfigSetCommand
               sampan config import orders appsettings.json
             """)
         {
-            document, file, isForced,
+            document, file, isForced, key,
         };
         var publishing = new ConfigSetCommand();
         publishing.AddTo(command);
         command.SetAction((parsed, cancellation) => connection.RunAsync(
             parsed,
             document,
-            found => publishing.ImportAsync(found, parsed, parsed.GetRequiredValue(file), parsed.GetValue(isForced)),
+            found => publishing.ImportAsync(
+                found, parsed, parsed.GetRequiredValue(file), parsed.GetValue(isForced), parsed.GetValue(key)),
             cancellation));
         return command;
     }
@@ -177,25 +180,19 @@ internal sealed class ConfigSetCommand
         command.Add(_note);
     }
 
-    private async Task ImportAsync(ConfigDocument document, ParseResult parsed, string path, bool isForced)
+    private async Task ImportAsync(
+        ConfigDocument document, ParseResult parsed, string path, bool isForced, string? keyPath)
     {
-        var (values, shape) = ConfigFile.Read(path);
-        values.Remove(ExportOrigin.Member, out var origin);
+        var text = ConfigFile.Read(path);
+        text.Values.Remove(ExportOrigin.Member, out var origin);
+        using var key = await document.LoadKeyAsync(keyPath);
+        var replacement = new DocumentReplacement(document.Name, text) { KeepsOmittedSecrets = true, Key = key };
         var exported = isForced || origin is null ? null : await ExportOrigin.FindAsync(document, origin);
         await PublishAsync(document, parsed, secret: null, draft =>
         {
-            // A settings file usually lacks the secrets, and the service would lose its passwords.
             var current = SettingNames.Sort(draft.Values);
-            var secrets = draft.Secrets;
-            draft.Values.Clear();
-            secrets.ForEach(secret => draft.Values[secret.Name] = secret.Identity.Stored);
-            foreach (var (name, value) in values)
-            {
-                draft.Values[name] = value;
-            }
-
+            replacement.ApplyTo(draft);
             draft.Import = origin;
-            draft.Shape = shape;
             if (exported is not null)
             {
                 ExportOrigin.Check(document.Name, exported.Values, current, draft.Values);

@@ -9,6 +9,8 @@ namespace Sampan.Cli.Config;
 /// <summary>The tables of <c>sampan config</c>.</summary>
 internal static class ConfigTables
 {
+    private const string Null = "(null)";
+
     /// <summary>Shows all values of a release, or prints one of them.</summary>
     public static async Task ShowValuesAsync(
         ConfigDocument document, string? name, int? number, bool isJson, string? keyPath)
@@ -66,7 +68,7 @@ internal static class ConfigTables
         var table = Printing.Table("name", $"release {shown}");
         foreach (var value in values)
         {
-            table.AddTexts(value.Key, value.Value ?? string.Empty);
+            table.AddTexts(value.Key, value.Value ?? Null);
         }
 
         Printing.Console(document.Output).Write(table);
@@ -132,9 +134,9 @@ internal static class ConfigTables
         var before = await document.Reader.ReadReleaseAsync(from, document.Cancellation);
         var after = await document.Reader.ReadReleaseAsync(to, document.Cancellation);
         var table = Printing.Table("name", $"release {from}", $"release {to}");
-        foreach (var change in ValueChange.Between(before.Values, after.Values).Select(one => one.HideSecrets()))
+        foreach (var change in ValueChange.Between(before.Values, after.Values))
         {
-            table.AddTexts(change.Name, change.Before ?? "(none)", change.After ?? "(none)");
+            table.AddTexts(change.Name, Describe(change.Before), Describe(change.After));
         }
 
         if (table.Rows.Count == 0)
@@ -145,6 +147,13 @@ internal static class ConfigTables
 
         Printing.Console(document.Output).Write(table);
     }
+
+    private static string Describe(Setting setting) => setting switch
+    {
+        { IsSet: false } => "(none)",
+        { Text: null } => Null,
+        _ => SecretValue.IsSecret(setting.Text) ? SecretValue.Hidden : setting.Text,
+    };
 
     private static string NoRelease(ConfigDocument document) =>
         $"{document.Name} has no release yet. `sampan config list` shows all documents.";

@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Security.Cryptography;
 using System.Text;
 using Sampan.Documents;
+using Sampan.Operations.Documents;
 
 namespace Sampan.Cli.Config;
 
@@ -79,7 +80,7 @@ internal static class ExportOrigin
         }
 
         bool Differs(IReadOnlyDictionary<string, string?> values, string name) =>
-            !string.Equals(values.GetValueOrDefault(name), current.GetValueOrDefault(name), StringComparison.Ordinal);
+            Setting.Find(values, name) != Setting.Find(current, name);
     }
 
     // It tells a release from the one with the same number in another cluster.

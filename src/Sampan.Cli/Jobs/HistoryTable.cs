@@ -14,7 +14,7 @@ internal static class HistoryTable
     private static readonly JsonSerializerOptions _readable = new() { WriteIndented = true };
 
     private static readonly string[] _columns =
-        ["scheduler", "job", "trigger", "started", "instance", "duration", "outcome"];
+        ["scheduler", "job", "trigger", "run", "started", "instance", "duration", "outcome"];
 
     // A narrow terminal does not show these.
     private static readonly string[] _dispensable = ["trigger", "scheduler"];
@@ -52,6 +52,7 @@ internal static class HistoryTable
         one.Scheduler,
         one.Run.Job,
         one.Run.Trigger,
+        one.Run.Id,
         Printing.Time(one.Run.Started.UtcTicks),
         one.Run.Instance,
         one.Run.Milliseconds is { } duration ? FormattableString.Invariant($"{duration / 1000.0:0.000} s") : "",
@@ -63,11 +64,14 @@ internal static class HistoryTable
         ["scheduler"] = one.Scheduler,
         ["job"] = one.Run.Job,
         ["trigger"] = one.Run.Trigger,
+        ["run"] = one.Run.Id,
         ["tenant"] = Tenant.Parse(one.Run.Tenant)?.Name,
         ["started"] = one.Run.Started,
         ["instance"] = one.Run.Instance,
         ["milliseconds"] = one.Run.Milliseconds,
         ["outcome"] = one.Run.Outcome,
         ["error"] = one.Run.Error,
+        ["trace"] = one.Run.Trace,
+        ["repeatedBy"] = one.Run.RepeatedBy,
     };
 }

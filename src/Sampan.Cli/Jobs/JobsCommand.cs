@@ -38,6 +38,7 @@ internal static class JobsCommand
               sampan jobs resume report
               sampan jobs run report --data day=2027-01-31
               sampan jobs history report
+              sampan jobs repeat 812-9
               sampan jobs -w json
             """)
         {
@@ -46,6 +47,7 @@ internal static class JobsCommand
                 connection, "pause", "TRIGGER", "Pauses a trigger, so that it starts no jobs.", IsTrigger, PauseAsync),
             Change(connection, "resume", "TRIGGER", "Resumes a paused trigger.", IsTrigger, ResumeAsync),
             Run(connection),
+            Repeat(connection),
             History(connection, format),
             Change(connection, "delete", "TRIGGER", "Deletes a trigger.", IsTrigger, DeleteAsync),
         };
@@ -71,16 +73,6 @@ internal static class JobsCommand
 
         return null;
     }
-
-    /// <summary>Starts a job once, and says when it runs.</summary>
-    public static async Task<string> RunAsync(
-        JobEditor editor, ScheduledJob job, JobDataMap data, CancellationToken cancellation) =>
-        DescribeStart(job, await editor.RunAsync(job, data, cancellation));
-
-    /// <summary>Says when a manual run begins, given the number of instances that can run it.</summary>
-    public static string DescribeStart(ScheduledJob job, int instances) => instances > 0
-        ? $"{job.Job} starts now."
-        : $"{job.Job} starts as soon as an instance of the application runs.";
 
     private static Command List(ConnectionOptions connection, Option<string> format)
     {
@@ -137,9 +129,40 @@ internal static class JobsCommand
             "JOB",
             "Starts a job once, now.",
             IsJob,
-            (editor, job, caller, cancellation) =>
-                RunAsync(editor, job, caller.Line.GetValue(data) ?? [], cancellation));
+            (_, job, caller, cancellation) => new ManualRuns(caller.Cluster)
+                .RunAsync(job, caller.Line.GetValue(data) ?? [], ManualRuns.NewActionId(), cancellation));
         command.Add(data);
+        return command;
+    }
+
+    private static Command Repeat(ConnectionOptions connection)
+    {
+        var wanted = new Argument<string>("RUN") { Description = "The ID of the run, as `history` shows it." };
+        var command = new Command("repeat", "Starts a job again, with the data of a failed run.") { wanted };
+        command.SetAction((parsed, cancellation) => connection.RunAsync(
+            parsed,
+            async cluster =>
+            {
+                var console = parsed.InvocationConfiguration;
+                var id = parsed.GetRequiredValue(wanted);
+                var history = await new JobEditor(cluster.Connection, cluster.Time).ReadHistoryAsync(cancellation);
+                var (scheduler, run) = history.Find(one => id.Equals(one.Run.Id, StringComparison.Ordinal));
+                if (run is null)
+                {
+                    return await Running.FailAsync(console, $"There is no run {id}. See `sampan jobs history JOB`.");
+                }
+
+                try
+                {
+                    var done = await new ManualRuns(cluster).RepeatAsync(scheduler, run.Job, id, cancellation);
+                    await Running.WriteLineAsync(console.Output, PlainText.Line(done));
+                    return 0;
+                }
+                catch (JobPersistenceException exception)
+                {
+                    return await Running.FailAsync(console, exception.Message);
+                }
+            }));
         return command;
     }
 
@@ -195,7 +218,7 @@ internal static class JobsCommand
 
                 try
                 {
-                    var done = await change(editor, job, new Caller(parsed, cluster.Author), cancellation);
+                    var done = await change(editor, job, new Caller(parsed, cluster), cancellation);
                     await Running.WriteLineAsync(console.Output, PlainText.Line(done));
                     return 0;
                 }
@@ -219,7 +242,7 @@ internal static class JobsCommand
 
     private static async Task<string> PauseAsync(
         JobEditor editor, ScheduledJob trigger, Caller caller, CancellationToken cancellation) =>
-        await editor.PauseAsync(trigger, caller.Author, cancellation)
+        await editor.PauseAsync(trigger, caller.Cluster.Author, cancellation)
             ? $"{trigger.Trigger} starts no jobs, until `sampan jobs resume` is called."
             : $"{trigger.Trigger} is already {trigger.State}.";
 
@@ -230,5 +253,5 @@ internal static class JobsCommand
             : $"{trigger.Trigger} is not paused.";
 
     /// <summary>The command line of a change, and who makes it.</summary>
-    private sealed record Caller(ParseResult Line, string Author);
+    private sealed record Caller(ParseResult Line, ClusterAccess Cluster);
 }

@@ -1,4 +1,6 @@
 using System.CommandLine;
+using System.CommandLine.Parsing;
+using System.Globalization;
 using Sampan.Cli.Commands;
 using Sampan.Cli.Connections;
 using Sampan.Cli.Output;
@@ -23,7 +25,9 @@ internal static class DeadCommand
         var group = Optional("GROUP", "The consumer group of the handler.");
         var action = Optional("ACTION", "Sends its dead letters to the handler again, or deletes them.");
         action.AcceptOnlyFromAmong(Retry, Delete);
-        var (limit, id) = (MessageLines.Limit(), MessageLines.Id());
+        var limit = MessageLines.Limit();
+        var id = MessageLines.Id();
+        var position = Position();
         var command = new ExplainedCommand(
             "dead",
             "Shows, retries and deletes dead letters.",
@@ -38,11 +42,17 @@ internal static class DeadCommand
               sampan dead orders packing delete --id 01J9
             """)
         {
-            topic, group, action, id, limit,
+            topic, group, action, id, position, limit,
         };
         command.SetAction((parsed, cancellation) => connection.RunClientAsync(parsed, async client =>
         {
             var queue = new QueueAccess(client, cancellation);
+            if (parsed.GetValue(position) is not null
+                && (parsed.GetValue(id) is null || parsed.GetValue(action) is null))
+            {
+                throw new CommandException("--position needs --id, and the action retry or delete");
+            }
+
             if (parsed.GetValue(topic) is not { } name)
             {
                 return parsed.GetValue(id) is null
@@ -65,14 +75,39 @@ internal static class DeadCommand
                 : null;
             if (parsed.GetValue(id) is { } only)
             {
-                await new DeadLetterMoves(queue, dead).RemoveAsync(only, retry);
-                return await SayRemovedAsync(parsed, 1, retry);
+                var moves = new DeadLetterMoves(queue, dead);
+                var (partition, offset) = parsed.GetValue(position) ?? await moves.FindOnlyAsync(only);
+                return await moves.TryRemoveAsync(partition, offset, only, retry)
+                    ? await SayRemovedAsync(parsed, 1, retry)
+                    : throw new CommandException(DeadLetterMoves.Gone);
             }
 
             return await RemoveAsync(parsed, queue, dead, retry);
         }));
         connection.AddTo(command);
         return command;
+    }
+
+    private static Option<(int Partition, long Offset)?> Position() => new("--position")
+    {
+        Description = "Chooses one of several letters that have the same --id.",
+        HelpName = "partition/offset",
+        Arity = ArgumentArity.ExactlyOne,
+        CustomParser = ParsePosition,
+    };
+
+    private static (int Partition, long Offset)? ParsePosition(ArgumentResult parsed)
+    {
+        var text = parsed.Tokens[0].Value;
+        if (text.Split('/') is [var first, var second]
+            && int.TryParse(first, NumberStyles.None, CultureInfo.InvariantCulture, out var partition)
+            && long.TryParse(second, NumberStyles.None, CultureInfo.InvariantCulture, out var offset))
+        {
+            return (partition, offset);
+        }
+
+        parsed.AddError($"--position is '{text}'; it must be a partition and an offset, such as 0/17.");
+        return null;
     }
 
     private static Argument<string?> Optional(string name, string description) =>

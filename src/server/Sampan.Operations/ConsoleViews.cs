@@ -33,14 +33,14 @@ internal sealed class ConsoleViews
     /// <param name="view">The view.</param>
     /// <param name="fields">The request. Its field <c>root</c> is the prefix of the application's keys.</param>
     /// <param name="member">Calls the member as the user.</param>
-    /// <param name="author">The name with which changes are stored.</param>
+    /// <param name="user">The user.</param>
     /// <param name="time">The clock.</param>
     /// <param name="cancellation">Ends the request.</param>
     internal static async Task<JsonObject> AnswerAsync(
         View view,
         IReadOnlyDictionary<string, string> fields,
         MemberInvoker member,
-        string author,
+        ViewUser user,
         TimeProvider time,
         CancellationToken cancellation)
     {
@@ -57,7 +57,7 @@ internal sealed class ConsoleViews
         connection.Warnings.Print = skipped.Enqueue;
         try
         {
-            var request = new ViewRequest(fields, new ClusterAccess(connection, author, time), cancellation);
+            var request = new ViewRequest(fields, new ClusterAccess(connection, user.Name, time), user, cancellation);
             var answer = await view.AnswerAsync(request);
             answer["skipped"] = ViewFields.ListOf(skipped.Take(SkippedMax));
             return answer;
@@ -69,7 +69,9 @@ internal sealed class ConsoleViews
         }
         catch (PublishException failure)
         {
-            throw new ViewException(failure.Message, failure);
+            throw failure.IsOutdated
+                ? ViewException.Conflict(failure.Reason, failure)
+                : new ViewException(failure.Reason, failure);
         }
         catch (SecretException failure)
         {

@@ -68,22 +68,8 @@ public sealed class ClusterAlarms
     /// <summary>Removes all items of an alarm. Returns their number.</summary>
     /// <exception cref="ArgumentException">The name is not allowed.</exception>
     /// <exception cref="EtcdException">The cluster did not answer, or refused it.</exception>
-    public async Task<int> EndAllAsync(string name, CancellationToken cancellation = default)
-    {
-        var items = EtcdRange.Prefix(_keys.ItemsOf(Checked(name)));
-        if (await TryReadAsync(items, cancellation).ConfigureAwait(false) is not { } found)
-        {
-            return (int)await DeleteAsync(items, cancellation).ConfigureAwait(false);
-        }
-
-        var count = 0;
-        foreach (var key in found.All.Keys)
-        {
-            count += await ChangeAsync(key, text: null, cancellation).ConfigureAwait(false) ? 1 : 0;
-        }
-
-        return count;
-    }
+    public Task<int> EndAllAsync(string name, CancellationToken cancellation = default) =>
+        EndWithPrefixAsync(name, string.Empty, cancellation);
 
     /// <summary>
     /// Says that a person takes care of an alarm: receivers get no reminders for a day, and see who it is. Returns
@@ -108,6 +94,25 @@ public sealed class ClusterAlarms
             cancellation,
             lease).ConfigureAwait(false);
         return true;
+    }
+
+    /// <summary>Removes the items of an alarm whose names begin with a text. Returns their number.</summary>
+    /// <exception cref="EtcdException">The cluster did not answer, or refused it.</exception>
+    internal async Task<int> EndWithPrefixAsync(string name, string prefix, CancellationToken cancellation)
+    {
+        var items = EtcdRange.Prefix(_keys.ItemsOf(Checked(name)) + prefix);
+        if (await TryReadAsync(items, cancellation).ConfigureAwait(false) is not { } found)
+        {
+            return (int)await DeleteAsync(items, cancellation).ConfigureAwait(false);
+        }
+
+        var count = 0;
+        foreach (var key in found.All.Keys)
+        {
+            count += await ChangeAsync(key, text: null, cancellation).ConfigureAwait(false) ? 1 : 0;
+        }
+
+        return count;
     }
 
     /// <summary>Writes a key, or deletes it if there is no text. Returns false if that was unnecessary.</summary>

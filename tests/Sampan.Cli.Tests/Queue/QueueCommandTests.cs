@@ -235,6 +235,14 @@ public sealed partial class QueueCommandTests : IDisposable
         await RunAsync("dead orders packing delete --id a");
         Assert.Equal("bdf", await IdsOfAsync("dead orders packing"));
 
+        var twin = await producer.ProduceAsync(
+            "orders.packing.dead",
+            new() { Key = "k", Value = "twin", Headers = [new Header("sampan-id", [(byte)'b'])] });
+        Assert.Contains($", 0/{twin.Offset.Value}", await FailAsync("dead orders packing delete --id b"));
+        Assert.Contains("no longer at that", await FailAsync("dead orders packing delete --id b --position 0/0"));
+        await RunAsync($"dead orders packing delete --id b --position 0/{twin.Offset.Value}");
+        Assert.Equal("bdf", await IdsOfAsync("dead orders packing"));
+
         // The target must not take the earlier letters for duplicates.
         await RunAsync("dead orders packing retry");
         Assert.Equal("ebdf", await IdsOfAsync("topics read orders.packing.retry"));

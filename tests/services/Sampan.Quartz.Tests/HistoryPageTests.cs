@@ -27,6 +27,34 @@ public sealed class HistoryPageTests
     }
 
     [Fact]
+    public void A_trigger_keeps_its_latest_error_and_its_latest_run()
+    {
+        var page = HistoryPage.Empty
+            .Add([Run("a", 0, "e") with { Trigger = "g.rare" }, Run("a", 1) with { Trigger = "g.rare" }])
+            .Add(Enumerable.Range(2, 50).Select(second => Run("a", second, second % 2 == 0 ? "e" : null)));
+
+        Assert.Equal(["0", "1"], page.Runs.Where(run => run.Trigger is "g.rare").Select(run => run.Id));
+    }
+
+    [Fact]
+    public void A_full_page_drops_old_traces_before_any_input()
+    {
+        var input = new RunInput(new string('d', 5_000), "{}");
+        var page = HistoryPage.Empty.Add(Enumerable.Range(0, 10)
+            .Select(second => Run("a", second, "e") with { Trace = new string('t', 10_000), Input = input }));
+
+        Assert.All(page.Runs, run => Assert.Equal(input, run.Input));
+        Assert.Equal("9", Assert.Single(page.Runs, run => run.Trace is not null).Id);
+    }
+
+    [Fact]
+    public void The_stored_form_of_a_repeated_run_is_stable() => Assert.EndsWith(
+        ""","error":"e","trace":"t","input":{"data":"{}","job":"j"},"repeatedBy":"ann"}]}""",
+        HistoryPage.Empty.Add([Run("a", 1, "e") with { Trace = "t", Input = new("{}", "j"), RepeatedBy = "ann" }])
+            .ToJson(),
+        StringComparison.Ordinal);
+
+    [Fact]
     public void Jobs_that_run_once_do_not_enlarge_it()
     {
         var page = HistoryPage.Empty.Add(Enumerable.Range(0, 100).Select(second => Run($"job{second}", second, "e")));

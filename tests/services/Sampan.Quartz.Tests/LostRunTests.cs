@@ -54,7 +54,7 @@ public sealed class LostRunTests(SharedStores stores)
             .Exists(one => one.Scheduler == name && one.Run is { Outcome: "lost", Error: not null }));
         await Poll.UntilAsync(() => measurements.Read("sampan.jobs.failures", "lost") >= 1);
         var item = Assert.Single((await ReadAlarmAsync()).All.Values);
-        Assert.StartsWith("The job DEFAULT.invoices was not completed, because ", item.Text, StringComparison.Ordinal);
+        Assert.Matches("^The job DEFAULT.invoices .*was not completed, because ", item.Text);
 
         program.Probe.Work = (_, _) => Task.CompletedTask;
         await program.Scheduler.TriggerJob(_job);

@@ -10,6 +10,10 @@ namespace Sampan.Queue.Operating;
 /// <summary>Retries and deletes the dead letters of one topic.</summary>
 internal sealed class DeadLetterMoves(RegionAccess queue, Topic dead)
 {
+    /// <summary>Why <see cref="TryRemoveAsync"/> has returned false.</summary>
+    public const string Gone = "Nothing was changed: this dead letter is no longer at that position. Another action "
+        + "has removed it, or has given it a new offset";
+
     /// <summary>Moves these letters of a partition to the topic for retries.</summary>
     public async Task RetryAsync(PartitionStatus letters, Topic retry)
     {
@@ -60,54 +64,81 @@ internal sealed class DeadLetterMoves(RegionAccess queue, Topic dead)
         return end;
     }
 
-    /// <summary>Removes the first dead letter with an ID, after copying it to a topic for retries, if any.</summary>
+    /// <summary>Returns the position of the only dead letter with an ID.</summary>
+    public async Task<(int Partition, long Offset)> FindOnlyAsync(string id)
+    {
+        const int ShownMax = 10;
+        var search = new MessageSearch(queue, dead) { Id = id };
+        var found = new List<(int Partition, long Offset)>();
+        foreach (var status in await queue.ReadStatusesAsync(dead).ConfigureAwait(false))
+        {
+            var from = 0L;
+            while (found.Count < ShownMax
+                && await search.FindFirstAsync(status, from).ConfigureAwait(false) is { } letter)
+            {
+                found.Add((letter.Partition, letter.Message.Offset));
+                from = letter.Message.Offset + 1;
+            }
+        }
+
+        return found switch
+        {
+            [var only] => only,
+            [] => throw new CommandException($"Nothing was changed: {dead.Name} has no dead letter with this ID"),
+            _ => throw new CommandException(
+                "Nothing was changed: several dead letters have this ID. Choose one with --position: "
+                + string.Join(", ", found.Select(one => $"{one.Partition}/{one.Offset}"))),
+        };
+    }
+
+    /// <summary>
+    /// Removes the dead letter at a position, after copying it to a topic for retries, if any. Returns false and
+    /// changes nothing if the position has no letter with this ID. A letter that moves never returns to an offset.
+    /// </summary>
     /// <remarks>
     /// A partition can only lose its first messages, so all others move to its end, in their order. Each move is
     /// atomic, so an interruption loses nothing. The letter must be the first one when it is copied, because its target
     /// then refuses all lower offsets as duplicates.
     /// </remarks>
-    public async Task RemoveAsync(string id, Topic? retry)
+    public async Task<bool> TryRemoveAsync(int partition, long offset, string id, Topic? retry)
     {
-        var search = new MessageSearch(queue, dead) { Id = id };
-        foreach (var status in await queue.ReadStatusesAsync(dead).ConfigureAwait(false))
+        var status = (await queue.ReadStatusesAsync(dead).ConfigureAwait(false)).ElementAtOrDefault(partition);
+        var found = await new MessageSearch(queue, dead) { Id = id }.FindFirstAsync(status, offset)
+            .ConfigureAwait(false);
+        if (found?.Message.Offset != offset)
         {
-            if (await search.FindFirstAsync(status, 0).ConfigureAwait(false) is not { Message.Offset: var offset })
-            {
-                continue;
-            }
-
-            // A letter that cannot move must be found before the order has changed.
-            var end = offset == status.StartOffset ? offset : status.EndOffset;
-            for (var rest = status with { EndOffset = end }; rest.StartOffset < end;)
-            {
-                var (messages, next) = await ReadFirstAsync(rest).ConfigureAwait(false);
-                if (messages is [{ SizeBytes: > BatchWriter.MessageBytesMax } other] && other.Offset != offset)
-                {
-                    RequireRoom(other, dead);
-                }
-
-                rest = rest with { StartOffset = next };
-            }
-
-            var letter = status with { StartOffset = offset, EndOffset = offset + 1 };
-            if (retry is not null && (await ReadFirstAsync(letter).ConfigureAwait(false)).Messages
-                is [{ SizeBytes: > BatchWriter.MessageBytesMax } large])
-            {
-                RequireRoom(large, retry);
-            }
-
-            await MoveToEndAsync(status with { EndOffset = offset }).ConfigureAwait(false);
-            if (retry is not null)
-            {
-                await CopyAsync(letter, retry).ConfigureAwait(false);
-            }
-
-            await ReplaceAsync(letter, []).ConfigureAwait(false);
-            await MoveToEndAsync(status with { StartOffset = offset + 1, EndOffset = end }).ConfigureAwait(false);
-            return;
+            return false;
         }
 
-        throw new CommandException($"Nothing was changed: {dead.Name} has no dead letter with this ID");
+        // A letter that cannot move must be found before the order has changed.
+        var end = offset == status.StartOffset ? offset : status.EndOffset;
+        for (var rest = status with { EndOffset = end }; rest.StartOffset < end;)
+        {
+            var (messages, next) = await ReadFirstAsync(rest).ConfigureAwait(false);
+            if (messages is [{ SizeBytes: > BatchWriter.MessageBytesMax } other] && other.Offset != offset)
+            {
+                RequireRoom(other, dead);
+            }
+
+            rest = rest with { StartOffset = next };
+        }
+
+        var letter = status with { StartOffset = offset, EndOffset = offset + 1 };
+        if (retry is not null && (await ReadFirstAsync(letter).ConfigureAwait(false)).Messages
+            is [{ SizeBytes: > BatchWriter.MessageBytesMax } large])
+        {
+            RequireRoom(large, retry);
+        }
+
+        await MoveToEndAsync(status with { EndOffset = offset }).ConfigureAwait(false);
+        if (retry is not null)
+        {
+            await CopyAsync(letter, retry).ConfigureAwait(false);
+        }
+
+        await ReplaceAsync(letter, []).ConfigureAwait(false);
+        await MoveToEndAsync(status with { StartOffset = offset + 1, EndOffset = end }).ConfigureAwait(false);
+        return true;
     }
 
     private async Task MoveToEndAsync(PartitionStatus rest)

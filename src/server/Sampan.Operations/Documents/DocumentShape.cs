@@ -117,6 +117,7 @@ internal static class DocumentShape
     private sealed class Section
     {
         private bool _isArray;
+        private bool _isObject;
         private bool _isLiteral;
         private bool _hasValue;
         private string? _value;
@@ -130,6 +131,7 @@ internal static class DocumentShape
         public void Declare(JsonElement shape, string? path, Dictionary<string, Section> places)
         {
             _isArray = shape.ValueKind == JsonValueKind.Array;
+            _isObject = shape.ValueKind == JsonValueKind.Object;
             _isLiteral = shape.ValueKind == JsonValueKind.Number && shape.GetRawText() is "1";
             IEnumerable<(string Name, JsonElement Value)> members = shape.ValueKind switch
             {
@@ -208,6 +210,12 @@ internal static class DocumentShape
                 // .NET reads an empty array as an empty string.
                 writer.WriteStartArray();
                 writer.WriteEndArray();
+            }
+            else if (_isObject && _value is null)
+            {
+                // .NET reads an empty object as null.
+                writer.WriteStartObject();
+                writer.WriteEndObject();
             }
             else if (_isLiteral && _value is "True" or "False")
             {

@@ -10,12 +10,14 @@ internal static class DocumentViews
 {
     private const int ChangesMax = 500;
 
+    // The title of a release is stored together with up to 1 MiB of values.
+    private const int ReleasesMax = 10;
+
     /// <summary>The views.</summary>
     public static View[] All =>
     [
         new("config/list", ListAsync),
         new("config/show", ShowAsync),
-        new("config/values", ListValuesAsync),
         new("config/releases", ListReleasesAsync),
         new("config/instances", ListInstancesAsync),
         new("config/release", ShowReleaseAsync),
@@ -36,43 +38,60 @@ internal static class DocumentViews
     /// <summary>Returns the reader of that document.</summary>
     public static DocumentReader ReaderOf(ViewRequest request) => new(request.Connection, NameOf(request));
 
-    /// <summary>Describes differences, without secrets.</summary>
+    /// <summary>Describes the first differences, without secrets.</summary>
     public static JsonObject Describe(List<ValueChange> changes) => new()
     {
         ["total"] = changes.Count,
-        ["rows"] = ViewFields.ListOf(changes.Take(ChangesMax).Select(change => new JsonObject
-        {
-            ["name"] = PlainText.Name(change.Name),
-            ["before"] = Show(change.Before),
-            ["after"] = Show(change.After),
-        })),
+        ["rows"] = ViewFields.ListOf(changes.Take(ChangesMax).Select(Describe)),
     };
 
-    private static string? Show(string? value) => value is null ? null : PlainText.Lines(ValueChange.Hide(value));
+    /// <summary>Describes labels as they are typed.</summary>
+    public static string Describe(IEnumerable<KeyValuePair<string, string>> labels) =>
+        string.Join(", ", labels.Select(label => $"{label.Key}={label.Value}"));
 
-    private static async Task<JsonObject> ListAsync(ViewRequest request) => request.PageOf(
-        await DocumentSummary.ReadAsync(request.Connection, request.Cancellation),
-        document => document.Name,
-        document =>
-        {
-            var row = Describe(document.State);
-            row["name"] = document.Name;
-            row["instances"] = document.Instances;
-            row["rejections"] = document.Rejections;
-            return row;
-        });
+    private static JsonObject Describe(ValueChange change) =>
+        new() { ["name"] = change.Name, ["before"] = Describe(change.Before), ["after"] = Describe(change.After) };
+
+    private static JsonObject? Describe(Setting setting) => !setting.IsSet ? null : new()
+    {
+        ["text"] = DocumentReplacement.Hide(setting.Text),
+        ["isSecret"] = SecretValue.IsSecret(setting.Text),
+    };
+
+    private static bool MayChange(ViewRequest request) =>
+        request.MayWrite($"{new ConfigurationKeys(request.Connection.Root).Documents()}{NameOf(request)}/");
+
+    private static async Task<JsonObject> ListAsync(ViewRequest request)
+    {
+        var shown = request.PageOf(
+            await DocumentSummary.ReadAsync(request.Connection, request.Cancellation),
+            document => document.Name,
+            document =>
+            {
+                var row = Describe(document.State);
+                row["name"] = document.Name;
+                row["instances"] = document.Instances;
+                row["rejections"] = document.Rejections;
+                return row;
+            });
+        shown["mayCreate"] = request.MayWrite(new ConfigurationKeys(request.Connection.Root).Documents());
+        return shown;
+    }
 
     private static async Task<JsonObject> ShowAsync(ViewRequest request)
     {
-        var (name, reader) = (NameOf(request), ReaderOf(request));
+        var name = NameOf(request);
+        var reader = ReaderOf(request);
         var (state, revision) = await reader.ReadStateAsync(request.Cancellation);
         var main = await reader.ReadReleaseAsync(state.Release, request.Cancellation);
         var instances = await reader.ReadInstancesAsync(request.Cancellation);
         var newest = state.Rollout?.Release ?? state.Release;
         var refusing = instances.Where(one => one.Rejects(name, newest)).ToList();
         var shown = Describe(state);
-        shown["seen"] = $"{revision}";
-        shown["canRollBack"] = state.Rollout is not null || main.Base > 0;
+        shown["revision"] = $"{revision}";
+        shown["canRollBack"] = state.Rollout is not null || main is { Base: > 0, IsBaseRejected: false };
+        shown["mayChange"] = MayChange(request);
+        shown["values"] = DescribeValues(request, main);
         shown["instances"] = instances.Count;
         shown["users"] = instances.Count(one => one.Uses(name, newest));
         shown["rejections"] = refusing.Count;
@@ -80,34 +99,33 @@ internal static class DocumentViews
         return shown;
     }
 
-    private static async Task<JsonObject> ListValuesAsync(ViewRequest request)
-    {
-        var reader = ReaderOf(request);
-        var (state, _) = await reader.ReadStateAsync(request.Cancellation);
-        return DescribeValues(request, await reader.ReadReleaseAsync(state.Release, request.Cancellation));
-    }
-
     private static JsonObject DescribeValues(ViewRequest request, Release release) => request.PageOf(
         release.Values,
-        value => $"{value.Key} {ValueChange.Hide(value.Value)}",
-        value => new JsonObject
-        {
-            ["name"] = PlainText.Name(value.Key),
-            ["value"] = Show(value.Value),
-            ["isSecret"] = SecretValue.IsSecret(value.Value),
-        });
+        value => $"{value.Key} {DocumentReplacement.Hide(value.Value)}",
+        value => new JsonObject { ["name"] = value.Key, ["value"] = Describe(new Setting(IsSet: true, value.Value)) });
 
-    private static async Task<JsonObject> ListReleasesAsync(ViewRequest request) => request.PageOf(
-        await ReaderOf(request).ReadHistoryAsync(request.Cancellation),
-        one => $"{one.Number} {one.Release.Author} {one.Release.Note}",
-        one => new JsonObject
+    private static async Task<JsonObject> ListReleasesAsync(ViewRequest request)
+    {
+        var releases = ReaderOf(request).Releases;
+        var keys = await releases.ListAsync(sinceRevision: 0, hasValues: false, request.Cancellation);
+        var (page, total) = request.SelectPage(keys.Keys.OrderDescending(), number => $"{number}", ReleasesMax);
+        var rows = new List<JsonNode>();
+        foreach (var number in page)
         {
-            ["number"] = one.Number,
-            ["base"] = one.Release.Base,
-            ["author"] = PlainText.Name(one.Release.Author),
-            ["time"] = one.Release.Time,
-            ["note"] = PlainText.Line(one.Release.Note),
-        });
+            if (await releases.FindTitleAsync(number, request.Cancellation) is { } title)
+            {
+                rows.Add(new JsonObject
+                {
+                    ["number"] = number,
+                    ["author"] = PlainText.Name(title.Author),
+                    ["time"] = title.Time,
+                    ["note"] = PlainText.Line(title.Note),
+                });
+            }
+        }
+
+        return request.PageOf(rows, total, ReleasesMax);
+    }
 
     private static async Task<JsonObject> ListInstancesAsync(ViewRequest request)
     {
@@ -120,6 +138,7 @@ internal static class DocumentViews
             {
                 ["service"] = one.Service,
                 ["name"] = one.Instance,
+                ["labels"] = PlainText.Line(Describe(one.Labels)),
                 ["release"] = one.Record.Releases[name],
                 ["rejected"] = one.Record.Rejected.GetValueOrDefault(name)?.Release,
                 ["reason"] = PlainText.Line(one.Record.Rejected.GetValueOrDefault(name)?.Reason),
@@ -134,8 +153,10 @@ internal static class DocumentViews
         var release = await reader.ReadReleaseAsync(number, request.Cancellation);
         var from = (int)(request.FindNumber("from", max: int.MaxValue) ?? release.Base);
         var earlier = await reader.ReadReleaseAsync(from, request.Cancellation);
+        var (state, _) = await reader.ReadStateAsync(request.Cancellation);
         return new()
         {
+            ["mayReturn"] = MayChange(request) && state.Rollout is null && number != state.Release,
             ["from"] = from,
             ["changes"] = Describe(ValueChange.Between(earlier.Values, release.Values)),
             ["values"] = DescribeValues(request, release),
@@ -149,7 +170,7 @@ internal static class DocumentViews
         var plan = await RollbackPlan.ReadAsync(reader, state, request.Cancellation);
         return new()
         {
-            ["seen"] = $"{revision}",
+            ["revision"] = $"{revision}",
             ["target"] = plan.Target,
             ["changes"] = Describe(plan.Changes),
             ["risk"] = plan.Risk is null ? null : PlainText.Line(plan.Risk),
@@ -166,7 +187,7 @@ internal static class DocumentViews
             ["release"] = rollout.Release,
             ["text"] = PlainText.Line($"{rollout}"),
             ["percent"] = rollout.Percent,
-            ["labels"] = string.Join(", ", rollout.Labels.Select(label => $"{label.Key}={label.Value}")),
+            ["labels"] = Describe(rollout.Labels),
         },
     };
 }

@@ -9,6 +9,21 @@ internal abstract class ViewFields(IReadOnlyDictionary<string, string> fields)
     /// <summary>The rows of one page.</summary>
     public const int RowsMax = 50;
 
+    private const int ActionIdLength = 32;
+
+    /// <summary>The random ID of a change. It stays the same when the user sends the change again.</summary>
+    public string ActionId
+    {
+        get
+        {
+            var id = Require("actionId");
+            return id.Length == ActionIdLength && id.All(char.IsAsciiHexDigitLower)
+                ? id
+                : throw new ViewException(
+                    $"The field actionId is '{PlainText.Name(id)}'; it must be {ActionIdLength} hexadecimal digits.");
+        }
+    }
+
     /// <summary>Returns the fields of a request that needs no connection.</summary>
     public static ViewFields Of(IReadOnlyDictionary<string, string> fields) => new Plain(fields);
 
@@ -41,12 +56,16 @@ internal abstract class ViewFields(IReadOnlyDictionary<string, string> fields)
                 $"The field {name} is '{PlainText.Name(text)}'; it must be a whole number from {min} to {max}.");
     }
 
+    /// <summary>Returns a field with a whole number.</summary>
+    public long RequireNumber(string name, long min = 0, long max = long.MaxValue) =>
+        FindNumber(name, min, max) ?? throw new ViewException($"The field {name} is empty.");
+
     /// <summary>Returns the page that begins at the field <c>skip</c>, of the items that contain <c>q</c>.</summary>
-    public (List<T> Items, int Total) SelectPage<T>(IEnumerable<T> items, Func<T, string> textOf)
+    public (List<T> Items, int Total) SelectPage<T>(IEnumerable<T> items, Func<T, string> textOf, int size = RowsMax)
     {
         var wanted = FindTyped("q") ?? string.Empty;
         var found = items.Where(item => textOf(item).Contains(wanted, StringComparison.OrdinalIgnoreCase)).ToList();
-        return ([.. found.Skip(Skip).Take(RowsMax)], found.Count);
+        return ([.. found.Skip(Skip).Take(size)], found.Count);
     }
 
     /// <summary>Describes the page of <see cref="SelectPage"/>.</summary>
@@ -57,8 +76,8 @@ internal abstract class ViewFields(IReadOnlyDictionary<string, string> fields)
     }
 
     /// <summary>Describes a page whose rows the caller has selected.</summary>
-    public JsonObject PageOf(IEnumerable<JsonNode> rows, int total) =>
-        new() { ["rows"] = ListOf(rows), ["total"] = total, ["skip"] = Skip, ["size"] = RowsMax };
+    public JsonObject PageOf(IEnumerable<JsonNode> rows, int total, int size = RowsMax) =>
+        new() { ["rows"] = ListOf(rows), ["total"] = total, ["skip"] = Skip, ["size"] = size };
 
     private int Skip => (int)(FindNumber("skip", max: int.MaxValue) ?? 0);
 

@@ -2,7 +2,7 @@ namespace Sampan.Operations.Views;
 
 /// <summary>A request of the console, with a connection that has the rights of its user.</summary>
 internal sealed class ViewRequest(
-    IReadOnlyDictionary<string, string> fields, ClusterAccess cluster, CancellationToken cancellation)
+    IReadOnlyDictionary<string, string> fields, ClusterAccess cluster, ViewUser user, CancellationToken cancellation)
     : ViewFields(fields)
 {
     /// <summary>The connection, the user and the clock.</summary>
@@ -13,4 +13,7 @@ internal sealed class ViewRequest(
 
     /// <summary>Ends the request.</summary>
     public CancellationToken Cancellation => cancellation;
+
+    /// <summary>Whether the user may change all keys with a prefix.</summary>
+    public bool MayWrite(string prefix) => user.MayWrite(prefix);
 }

@@ -1,5 +1,7 @@
+using System.Text;
 using System.Text.Json.Nodes;
 using Grpc.Core;
+using Sampan.Base;
 using Sampan.Etcd.Machine.Users;
 using Sampan.Grpc;
 using Sampan.MultiRaft.Abstractions;
@@ -119,6 +121,11 @@ internal sealed class ConsoleService(MemberCore member, EtcdPart etcd, ConsoleVi
 
         var calls = call.OpenInnerCalls();
         var invoker = new MemberInvoker((path, request, stop) => SendAsync(calls, path, request, stop));
-        return ConsoleViews.AnswerAsync(view, fields, invoker, user?.Name ?? Anonymous, member.Time, cancellation);
+        return ConsoleViews.AnswerAsync(view, fields, invoker, ViewUserOf(user), member.Time, cancellation);
     }
+
+    private static ViewUser ViewUserOf(AuthUser? user) => new(
+        user?.Name ?? Anonymous,
+        prefix => user is null or { IsRoot: true }
+            || user.Writes.Covers(KeyRange.Prefix(Encoding.UTF8.GetBytes(prefix))));
 }

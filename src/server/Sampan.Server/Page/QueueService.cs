@@ -170,9 +170,10 @@ internal sealed class QueueService(QueueStore queue, GrpcUsers users, Func<Cance
         users.Audit.Requested(user, call.Peer, "delete-messages", subject, isFrequent: false);
 
         // A closed page must not leave the other letters in another order. Each step has its own time limit.
-        await new DeadLetterMoves(new QueueRegions(queue, CancellationToken.None), dead).RemoveAsync(request.Id, retry)
-            .ConfigureAwait(false);
-        return new Done();
+        var moves = new DeadLetterMoves(new QueueRegions(queue, CancellationToken.None), dead);
+        return await moves.TryRemoveAsync(request.Partition, request.Offset, request.Id, retry).ConfigureAwait(false)
+            ? new Done()
+            : throw new CommandException(DeadLetterMoves.Gone);
     }
 
     private async Task<GroupResponse> DescribeAsync(GroupRequest request, GrpcCall call)

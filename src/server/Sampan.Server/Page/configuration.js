@@ -59,16 +59,15 @@ const valueTable = answer => pagedTable(answer, {
   label: 'values',
   columns: [
     ['Name', one => code(one.name)],
-    ['Value', one => one.isSecret ? badge('secret') : h('span', { class: 'value' }, one.value), 'wide'],
+    ['Value', one => h('span', { class: 'value' }, one.value.text ?? 'null'), 'wide'],
   ],
   keyOf: one => one.name,
   ifEmpty: 'There are no values.',
 });
 
 async function showDocument(document) {
-  const [state, values, releases, instances] = await Promise.all([
-    ask('config/show', { document }),
-    ask('config/values', { ...pageFields(), document }),
+  const [state, releases, instances] = await Promise.all([
+    ask('config/show', { ...pageFields(), document }),
     ask('config/releases', { ...pageFields('release'), document }),
     ask('config/instances', { ...pageFields('instance'), document }),
   ]);
@@ -91,7 +90,7 @@ async function showDocument(document) {
         button('Roll back', attempt(() => rollBack(document))))),
     !rollout && state.release > 0 && state.rejections === 0
       && banner('good', [releaseLink(document, state.release), ' is for all instances.'], usage),
-    section('Values of the main release', valueTable(values)),
+    section('Values of the main release', valueTable(state.values)),
     h('div', { class: 'columns' },
       section('Releases', releaseTable(document, state, releases)),
       section('Instances', instanceTable(document, instances))),
@@ -137,30 +136,30 @@ async function showRelease(document, release, { from }) {
 }
 
 async function rollBack(document) {
-  const { seen, target, changes, risk } = await ask('config/rollback-plan', { document });
+  const { revision, target, changes, risk } = await ask('config/rollback-plan', { document });
   confirm({
     title: `Return ${document} to release ${target}?`,
     text: 'Running instances use its values immediately.',
     details: [risk && banner('warn', risk), changeTable(changes, 'Now', `Release ${target}`)],
     verb: 'Roll back',
     isDangerous: true,
-    run: () => change('config/rollback', { document, seen }),
+    run: () => change('config/rollback', { document, revision }),
   });
 }
 
-const promote = (document, { seen, rollout, rejections }) => confirm({
+const promote = (document, { revision, rollout, rejections }) => confirm({
   title: `Promote release ${rollout.release} of ${document}?`,
   text: 'It becomes the main release, and all instances use it immediately.',
   fields: rejections > 0 && h('label', { class: 'check' },
     h('input', { type: 'checkbox', name: 'force', required: true }), 'Promote it although instances have rejected it'),
   verb: 'Promote',
-  run: values => change('config/promote', { ...values, document, seen }),
+  run: values => change('config/promote', { ...values, document, revision }),
 });
 
-const changeRollout = (document, { seen, rollout }) => confirm({
+const changeRollout = (document, { revision, rollout }) => confirm({
   title: `Change the rollout of release ${rollout.release}`,
   text: 'A higher percentage only adds instances.',
   fields: rolloutFields(rollout),
   verb: 'Change the rollout',
-  run: values => change('config/rollout', { ...values, document, seen }),
+  run: values => change('config/rollout', { ...values, document, revision }),
 });

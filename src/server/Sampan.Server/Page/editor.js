@@ -2,7 +2,7 @@
 
 import { addressOf } from './address.js';
 import { h, update } from './elements.js';
-import { badge, banner, buttons, code, empty, field, heading, link, note, panel, table } from './parts.js';
+import { badge, buttons, code, empty, field, heading, link, note, panel, table } from './parts.js';
 import { ask, change, confirm, explain } from './requests.js';
 import { number } from './text.js';
 
@@ -15,7 +15,7 @@ addEventListener('beforeunload', event => {
   }
 });
 
-const valueOf = (value, name) => value === null ? badge('not set') : h(name, { class: 'value' }, value);
+const valueOf = (value, name) => value === null ? badge('not set') : h(name, { class: 'value' }, `${value.text}`);
 
 export function changeTable({ rows, total }, before, after) {
   if (total === 0) {
@@ -35,18 +35,19 @@ export function changeTable({ rows, total }, before, after) {
 export const rolloutFields = ({ percent = '', labels = '' } = {}) => [
   field('Percentage of the instances', 'percent', `${percent}`, { inputmode: 'numeric', placeholder: 'all' }),
   field('Only instances with these labels', 'labels', labels, { placeholder: 'version=1.5.0, zone=a' }),
+  h('label', { class: 'check' }, h('input', { type: 'checkbox', name: 'allowNone' }), 'Allow a rollout to no instance'),
 ];
 
 export async function showEditor(document) {
   const address = addressOf(['configuration', document]);
   const draft = drafts.get(address) ?? await ask('config/text', { document });
-  const oninput = event => drafts.set(address, { base: draft.base, text: event.target.value });
+  const oninput = event => drafts.set(address, { ...draft, text: event.target.value });
   const onsubmit = async event => {
     event.preventDefault();
     const error = event.target.querySelector('.error');
     try {
       update(error);
-      await review({ document, base: draft.base, text: event.target.elements.text.value }, address);
+      await review({ ...draft, document, text: event.target.elements.text.value }, address);
     } catch (failure) {
       update(error, explain(failure));
       dispatchEvent(new CustomEvent('refused', { detail: failure }));
@@ -60,9 +61,9 @@ export async function showEditor(document) {
     heading(`Edit ${document}`, {
       parents: [link('Configuration', ['configuration']), link(document, ['configuration', document])],
     }),
-    panel('Editor', h('form', { class: 'still editor', 'data-key': draft.base, onsubmit },
+    panel('Editor', h('form', { class: 'still editor', 'data-key': `${address} ${draft.base}`, onsubmit },
       h('label', {}, draft.base > 0 ? `Values, beginning with those of release ${draft.base}` : 'Values', text),
-      note('Write JSON, as in appsettings.json. Secrets keep their values.'),
+      note('Write JSON, as in appsettings.json. Keep each secret\'s placeholder with its item.'),
       h('p', { class: 'error', role: 'alert' }),
       buttons(
         h('button', { class: 'primary' }, 'Review the changes'),
@@ -71,7 +72,11 @@ export async function showEditor(document) {
 }
 
 async function review(edit, address) {
-  const { seen, release, author, changes, others } = await ask('config/preview', edit);
+  const { conflict, changes } = await ask('config/preview', edit);
+  if (conflict) {
+    throw new Error(`${conflict.author} has changed the document since you began. Discard your text, and edit again.`);
+  }
+
   if (changes.total === 0) {
     throw new Error(`${edit.document} already has these values.`);
   }
@@ -79,19 +84,11 @@ async function review(edit, address) {
   confirm({
     title: `Publish ${edit.document}?`,
     text: 'Running instances use the new values immediately. With a percentage or labels, only some of them do.',
-    details: [
-      others.total > 0 && [
-        banner('warn', `${author} has changed the document since you began.`,
-          'These changes stay, unless yours below replace them.'),
-        changeTable(others, `Release ${edit.base}`, `Release ${release}`),
-        h('h3', {}, 'Your changes'),
-      ],
-      changeTable(changes, 'Now', 'New release'),
-    ],
+    details: changeTable(changes, 'Now', 'New release'),
     fields: [field('Note for the history', 'note'), rolloutFields()],
     verb: 'Publish',
     run: async values => {
-      const done = await change('config/publish', { ...values, ...edit, seen });
+      const done = await change('config/publish', { ...values, ...edit });
       drafts.delete(address);
       location.hash = address;
       return done;

@@ -11,25 +11,23 @@ const levels = { normal: 'good', paused: 'warn', blocked: 'busy', executing: 'bu
 
 const outcomeOf = ({ outcome }) => badge(outcome, outcome === 'succeeded' ? 'good' : 'bad');
 
-const run = (scheduler, job) => confirm({
+const run = (scheduler, job, actionId = crypto.getRandomValues(new Uint8Array(16)).toHex()) => confirm({
   title: `Run ${job} now?`,
   text: 'The job runs once, in addition to its schedule. It does not get the data of its triggers.',
   fields: h('label', {}, 'Data for this run, one NAME=VALUE on each line (optional)',
     h('textarea', { name: 'data', rows: 3, spellcheck: 'false' })),
   verb: 'Run',
-  run: values => change('jobs/run', { ...values, scheduler, job }),
+  run: values => change('jobs/run', { ...values, scheduler, job, actionId }),
 });
 
-const repeatButton = (scheduler, job, trigger) => button('Repeat', () => confirm({
+const repeatButton = (scheduler, job, past) => past?.canRepeat && button('Repeat', () => confirm({
   title: `Repeat ${job} now?`,
-  text: `The job runs once, with the data and the tenant that the trigger ${trigger} has now.`,
+  text: 'The job runs once, with the data and the tenant of the failed run.',
   verb: 'Repeat',
-  run: () => change('jobs/repeat', { scheduler, trigger }),
-}), { label: `Repeat ${trigger}` });
+  run: () => change('jobs/repeat', { scheduler, job, run: past.id }),
+}), { label: `Repeat ${past.trigger}` });
 
-const hasFailed = (past, { trigger }) => Boolean(past) && past.trigger === trigger && past.outcome !== 'succeeded';
-
-function pauseButton({ scheduler, trigger, state }) {
+function pauseButton({ scheduler, trigger, state, revision }) {
   const isPaused = state === 'paused';
   const verb = isPaused ? 'Resume' : 'Pause';
   return trigger && button(verb, () => confirm({
@@ -39,7 +37,7 @@ function pauseButton({ scheduler, trigger, state }) {
       : 'The trigger starts no jobs until you resume it. A running job continues.',
     verb,
     isDangerous: !isPaused,
-    run: () => change(isPaused ? 'jobs/resume' : 'jobs/pause', { scheduler, trigger }),
+    run: () => change(isPaused ? 'jobs/resume' : 'jobs/pause', { scheduler, trigger, revision }),
   }), { label: `${verb} ${trigger}` });
 }
 
@@ -63,7 +61,7 @@ async function showList() {
         ['Next', one => time(one.state !== 'paused' && one.next)],
         ['Last run', ({ lastRun }) => lastRun ? [outcomeOf(lastRun), h('small', {}, time(lastRun.started))] : '–'],
         ['Actions', one => buttons(
-          hasFailed(one.lastRun, one) && repeatButton(one.scheduler, one.job, one.trigger),
+          repeatButton(one.scheduler, one.job, one.lastRun),
           button('Run', () => run(one.scheduler, one.job), { label: `Run ${one.job}` }), pauseButton(one))],
       ],
       keyOf: one => `${one.scheduler} ${one.job} ${one.trigger}`,
@@ -80,19 +78,19 @@ async function showJob(scheduler, job) {
       beside: !exists && badge('not scheduled'),
       actions: exists && button('Run', () => run(scheduler, job), { kind: 'primary' }),
     }),
-    triggers.length > 0 && section('Triggers', table([
+    triggers.total > 0 && section('Triggers', table([
       ['Trigger', one => one.trigger], ['State', stateOf], ['Next', one => time(one.state !== 'paused' && one.next)],
       ['Actions', pauseButton],
-    ], triggers, one => one.trigger)),
-    section('Past runs', pagedTable(runs, {
+    ], triggers.rows, one => one.trigger)),
+    section('Past runs', pagedTable({ rows: runs, total: runs.length, skip: 0, size: runs.length }, {
       label: 'runs',
       columns: [
         ['Started', one => time(one.started)],
         ['Outcome', outcomeOf],
         ['Duration', one => one.milliseconds === null ? '–' : seconds(one.milliseconds / 1000)],
         ['Instance', one => [one.instance, more(one.trigger)]],
-        ['Error', one => one.error, 'wide'],
-        ['Actions', past => triggers.some(one => hasFailed(past, one)) && repeatButton(scheduler, job, past.trigger)],
+        ['Error', one => one.trace ?? one.error, 'wide'],
+        ['Actions', past => repeatButton(scheduler, job, past)],
       ],
       keyOf: one => `${one.started} ${one.instance}`,
       ifEmpty: 'No run of this job is recorded.',

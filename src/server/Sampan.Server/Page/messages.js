@@ -114,7 +114,7 @@ async function showTopic(topic, { key = '', id = '', since = '', partition, offs
 // JSON omits the fields that are 0 or empty.
 function showMessage({ id, partition = 0, offset, time: sent, key, value = '', headers = [] }, topic) {
   const error = topic.isDead && headers.findLast(header => header.name === errorHeader);
-  return h('li', { 'data-key': id },
+  return h('li', { 'data-key': `${partition}/${offset}` },
     facts([
       ['ID', id && link(id, ['messages', 'topics', topic.name], { id })],
       ['Key', key && code(key)],
@@ -126,17 +126,18 @@ function showMessage({ id, partition = 0, offset, time: sent, key, value = '', h
     headers.length > 0 && h('details', {}, h('summary', {}, plural(headers.length, 'header')),
       facts(headers.map(header => [header.name ?? '', code(header.value ?? '')]))),
     topic.isDead && id && buttons(
-      button('Retry', () => removeLetter(topic.name, id, true), { label: `Retry ${id}`, kind: 'primary' }),
-      button('Delete', () => removeLetter(topic.name, id, false), { label: `Delete ${id}` })));
+      button('Retry', () => removeLetter(topic.name, { id, partition, offset }, true),
+        { label: `Retry ${id}`, kind: 'primary' }),
+      button('Delete', () => removeLetter(topic.name, { id, partition, offset }, false), { label: `Delete ${id}` })));
 }
 
-const removeLetter = (topic, id, retry) => confirm({
+const removeLetter = (topic, { id, partition, offset }, retry) => confirm({
   title: `${retry ? 'Retry' : 'Delete'} the dead letter ${id}?`,
   text: retry ? 'Its consumer group gets the message again.' : 'The message is never handled. That cannot be undone.',
   verb: retry ? 'Retry' : 'Delete',
   isDangerous: !retry,
   run: async () => {
-    await askQueue('Remove', { topic, id, retry });
+    await askQueue('Remove', { topic, id, partition, offset, retry });
     return `${retry ? 'Retried' : 'Deleted'} ${id}.`;
   },
 });

@@ -11,6 +11,7 @@ namespace Sampan.Documents;
 [JsonSerializable(typeof(InstanceRecord))]
 [JsonSerializable(typeof(LastGoodValues))]
 [JsonSerializable(typeof(ReaderRecord))]
+[JsonSerializable(typeof(ReleaseTitle))]
 [JsonSerializable(typeof(StoredRelease))]
 internal sealed partial class DocumentJson : JsonSerializerContext
 {

@@ -48,8 +48,8 @@ internal sealed class DocumentPublisher(
         if (state.Rollout is { } running)
         {
             throw new PublishException(
-                $"Release {running.Release} of {document} is being rolled out to {running}. Finish that rollout first: "
-                + $"`sampan config promote {document}` or `sampan config rollback {document}`.");
+                $"Release {running.Release} of {document} is being rolled out to {running}. Finish that rollout first.",
+                $"Run `sampan config promote {document}` or `sampan config rollback {document}`.");
         }
 
         var main = await _reader.ReadReleaseAsync(state.Release, cancellation).ConfigureAwait(false);
@@ -67,6 +67,7 @@ internal sealed class DocumentPublisher(
             var release = new Release
             {
                 Base = state.Release,
+                IsBaseRejected = await IsRejectedAsync(state.Release, cancellation).ConfigureAwait(false),
                 Values = draft.Values,
                 Import = draft.Import,
                 Shape = draft.Shape,
@@ -123,7 +124,9 @@ internal sealed class DocumentPublisher(
             {
                 throw new PublishException(
                     $"{instance.Instance} has rejected release {number} of {document}: "
-                    + $"{PlainText.Line(instance.Record.Rejected[document].Reason)} Use --force to promote it anyway.");
+                    + $"{PlainText.Line(instance.Record.Rejected[document].Reason)}",
+                    "Use --force to promote it anyway.")
+                { IsOutdated = true };
             }
         }
 
@@ -218,11 +221,36 @@ internal sealed class DocumentPublisher(
 
     private PublishException Outdated(DocumentState now) => new(
         $"{now.Author} has changed {document} in the meantime; its newest release is {now.Last}. Nothing was "
-        + $"overwritten. See `sampan config history {document}`, and repeat your change if it is still right.");
+            + "overwritten.",
+        $"See `sampan config history {document}`, and repeat your change if it is still right.")
+    {
+        IsOutdated = true,
+    };
 
     private PublishException NoRollout() => new(
-        $"No release of {document} is being rolled out. "
-        + $"`sampan config set {document} NAME=VALUE --percent 10` begins a rollout.");
+        $"No release of {document} is being rolled out.",
+        $"`sampan config set {document} NAME=VALUE --percent 10` begins a rollout.");
+
+    // Instances forget a rejection with the next release, but a later rollback must still warn of it.
+    private async Task<bool> IsRejectedAsync(int release, CancellationToken cancellation)
+    {
+        // A map changes with each sign-up, and its commands have checked it as the instances do.
+        if (release == 0 || document.StartsWith(MapPrefix, StringComparison.Ordinal))
+        {
+            return false;
+        }
+
+        try
+        {
+            var instances = await _reader.ReadInstancesAsync(cancellation).ConfigureAwait(false);
+            return instances.Count > 0 && instances.All(instance => instance.Rejects(document, release));
+        }
+        catch (EtcdException denial) when (denial.IsAccessDenied)
+        {
+            // Publishing needs no permission for the records of instances.
+            return false;
+        }
+    }
 
     // Returns the number of the release, and the revision of the state that the transaction must require.
     private async Task<(int Number, long Revision)> AddReleaseAsync(
@@ -236,6 +264,7 @@ internal sealed class DocumentPublisher(
         var stored = new StoredRelease
         {
             Base = release.Base,
+            BaseRejected = release.IsBaseRejected ? true : null,
             Author = author,
             Time = time.GetUtcNow(),
             Note = note,

@@ -33,7 +33,7 @@ internal sealed class DocumentReader(EtcdConnection connection, string document,
 
         return await Releases.FindAsync(number, cancellation).ConfigureAwait(false)
             ?? throw new PublishException(
-                $"{document} has no release {number}. `sampan config history {document}` shows its releases.");
+                $"{document} has no release {number}.", $"`sampan config history {document}` shows its releases.");
     }
 
     /// <summary>Returns the releases, the newest first, without old changes that are kept only for readers.</summary>

@@ -16,6 +16,9 @@ internal sealed record InstanceRecord
         init => field = value ?? new(StringComparer.Ordinal);
     } = new(StringComparer.Ordinal);
 
+    /// <summary>The labels by which a rollout can select the instance. Version 0.4 does not report them.</summary>
+    public IReadOnlyDictionary<string, string>? Labels { get; init; }
+
     /// <summary>
     /// The newest format of releases that the instance can read. While an instance lacks it, a publisher of version 0.4
     /// stores all values of a large map of tenants in each release.

@@ -6,6 +6,9 @@ internal sealed record Release
     /// <summary>The main release from which it was made; 0 for the first one.</summary>
     public int Base { get; init; }
 
+    /// <summary>Whether all instances were rejecting <see cref="Base"/> when this release replaced it.</summary>
+    public bool IsBaseRejected { get; init; }
+
     /// <summary>For a new release, what becomes its <see cref="StoredRelease.Import"/>.</summary>
     public string? Import { get; init; }
 

@@ -53,8 +53,19 @@ internal sealed class ReleaseStore(EtcdConnection connection, string document, R
         }
 
         cache.Keep(newest, values);
-        return new Release { Base = release.Base, Changes = release.Changes, Shape = release.Shape, Values = values };
+        return new Release
+        {
+            Base = release.Base,
+            IsBaseRejected = release.BaseRejected == true,
+            Changes = release.Changes,
+            Shape = release.Shape,
+            Values = values,
+        };
     }
+
+    /// <summary>Returns who has published a release; null if it is deleted or wrong.</summary>
+    public async Task<ReleaseTitle?> FindTitleAsync(int number, CancellationToken cancellation) => RecordReader.Read(
+        await ReadKeyAsync(number, cancellation).ConfigureAwait(false), DocumentJson.Readable.ReleaseTitle);
 
     /// <summary>Returns the releases that neither this release nor a later one needs, the oldest first.</summary>
     public async Task<IEnumerable<int>> ListUnneededAsync(int kept, CancellationToken cancellation)

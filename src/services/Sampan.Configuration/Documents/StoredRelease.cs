@@ -14,6 +14,9 @@ internal sealed record StoredRelease
     /// <summary>The main release from which it was made; 0 for the first one.</summary>
     public int Base { get; init; }
 
+    /// <summary><see cref="Release.IsBaseRejected"/>; null instead of false.</summary>
+    public bool? BaseRejected { get; init; }
+
     /// <summary>The administrator who published it.</summary>
     public string Author { get; init => field = value ?? string.Empty; } = string.Empty;
 

@@ -24,6 +24,7 @@ internal sealed class ConfigurationFollower : IAsyncDisposable
     private readonly Selection _selection;
     private readonly LastGoodFile _file;
     private readonly InstanceReport? _report;
+    private readonly IReadOnlyDictionary<string, string> _labels;
     private readonly BackgroundLoops _loops;
     private readonly Meter _meter = new(EtcdConnection.TelemetryName);
     private readonly ReleaseMetrics _metrics;
@@ -70,6 +71,7 @@ internal sealed class ConfigurationFollower : IAsyncDisposable
 
         // A program that only reads existing keys needs no right to write.
         var key = new ConfigurationKeys(connection.Root).Applied(options.ServiceName, instance.Name);
+        _labels = instance.Labels;
         _report = options.Documents.Count > 0 ? new InstanceReport(_session, key, time, _logger) : null;
         _metrics = new ReleaseMetrics(_meter);
     }
@@ -329,7 +331,7 @@ internal sealed class ConfigurationFollower : IAsyncDisposable
 
     private InstanceRecord RecordOf(IReadOnlyList<LayerValues> accepted)
     {
-        var record = new InstanceRecord();
+        var record = new InstanceRecord { Labels = _labels };
         for (var i = 0; i < _options.Documents.Count; i++)
         {
             record.Releases[_layers[i].Name] = accepted[i].Release;

@@ -10,7 +10,7 @@ internal sealed record JobRun
     /// <summary>The outcome of a run whose instance has failed. The others are those of Quartz.</summary>
     public const string Lost = "lost";
 
-    private const int TextLengthMax = 300;
+    private const int TextLengthMax = 300, TraceLengthMax = 16 * 1024;
 
     /// <summary>The ID of the firing.</summary>
     public required string Id { get; init; }
@@ -39,8 +39,21 @@ internal sealed record JobRun
     /// <summary>How it ended, such as <c>succeeded</c> or <c>failed</c>.</summary>
     public required string Outcome { get; init; }
 
-    /// <summary>The type and the message of its exception, or why it was lost.</summary>
+    /// <summary>The type and the message of its innermost exception, or why it was lost.</summary>
     public string? Error { get; init; }
+
+    /// <summary>Its exception, with all inner exceptions and their stack traces.</summary>
+    public string? Trace { get; init; }
+
+    /// <summary>What a repetition needs; null if the run has succeeded, or if the scheduler repeats it.</summary>
+    public RunInput? Input { get; init; }
+
+    /// <summary>The administrator who has repeated it.</summary>
+    public string? RepeatedBy { get; init; }
+
+    /// <summary>Whether it has failed or is lost, and no administrator has repeated it.</summary>
+    [JsonIgnore]
+    public bool NeedsAttention => Error is not null && RepeatedBy is null;
 
     /// <summary>Group and name of the job.</summary>
     [JsonIgnore]
@@ -71,7 +84,12 @@ internal sealed record JobRun
             Milliseconds = Math.Max(0, (long)(now - firing.Fired).TotalMilliseconds),
             Outcome = $"{outcome}".ToLowerInvariant(),
             Error = error?.GetBaseException() is { } cause ? Cut($"{cause.GetType().Name}: {cause.Message}") : null,
+            Trace = error is null ? null : PlainText.Lines($"{Unwrap(error)}", TraceLengthMax, TraceLengthMax),
         };
+
+    // Quartz wraps the exception of a job in two of its own, which say nothing. A job can also throw the outer one.
+    private static Exception Unwrap(Exception error) =>
+        error.InnerException is JobExecutionProcessException { InnerException: { } thrown } ? thrown : error;
 
     private static string Cut(string text) => PlainText.Line(text, TextLengthMax, bytesMax: TextLengthMax);
 }

@@ -43,6 +43,9 @@ internal sealed class JobPaths(string root, string scheduler)
     /// <summary>The key that records which name a service has chosen for its default scheduler.</summary>
     public string OfChoice => $"{Prefix[..^1]}{HistorySuffix}/default";
 
+    /// <summary>The key that records a manual start, by the ID of its request.</summary>
+    public string OfStart(string actionId) => $"{History}started/{actionId}";
+
     /// <summary>The key of a job.</summary>
     public string Of(JobKey job) => $"{Prefix}{Jobs}/{Escape(job.Group)}/{Escape(job.Name)}";
 

@@ -120,12 +120,13 @@ internal sealed class StoredJob : OwnedDocument
         }
     }
 
-    private static byte[] WriteData(JobKey job, JobDataMap data, QuartzJson json) =>
-        json.Write(data, $"The data of the job {job}");
-
-    private JobDataMap OpenData(QuartzJson json)
+    /// <summary>The data of the job. Its type need not exist.</summary>
+    public JobDataMap OpenData(QuartzJson json)
     {
         using var document = JsonDocument.Parse(Value);
         return json.ReadData(document.RootElement.Raw("data"));
     }
+
+    private static byte[] WriteData(JobKey job, JobDataMap data, QuartzJson json) =>
+        json.Write(data, $"The data of the job {job}");
 }

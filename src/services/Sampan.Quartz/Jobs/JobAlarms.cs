@@ -10,18 +10,24 @@ using Sampan.Tenants;
 namespace Sampan.Jobs;
 
 /// <summary>
-/// Raises an alarm when a run of a job has failed or is lost, and ends it after the next success, on any instance. One
-/// object serves one scheduler.
+/// Raises an alarm when a run of a job has failed or is lost, and ends it after the next success of the same trigger
+/// with the same data, on any instance. A manual run counts for all triggers. One object serves one scheduler.
 /// </summary>
 internal sealed class JobAlarms(EtcdConnection cluster, SchedulerStart start, ILogger logger) : IJobListener
 {
     // A job that runs once never succeeds later, so its item stays until an operator ends the alarm.
     private const int ItemsMax = 200;
+    private const string TriggerPart = " (trigger ";
 
     private readonly ClusterAlarms _alarms = new(cluster);
 
     /// <inheritdoc/>
     public string Name => "Sampan.Alarms";
+
+    /// <summary>Returns the trigger that first started a run. A recovery or a repetition has one of its own.</summary>
+    public static TriggerKey OriginOf(TriggerKey trigger, JobDataMap data) => new(
+        data.Text(SchedulerConstants.FailedJobOriginalTriggerName) ?? trigger.Name,
+        data.Text(SchedulerConstants.FailedJobOriginalTriggerGroup) ?? trigger.Group);
 
     /// <inheritdoc/>
     public async ValueTask JobWasExecuted(
@@ -30,11 +36,9 @@ internal sealed class JobAlarms(EtcdConnection cluster, SchedulerStart start, IL
         CancellationToken cancellationToken = default)
     {
         var name = NameOf(start.StoredName);
-        var job = ItemOf(
-            context.JobDetail.Key,
-            TenantStamps.Read(context.Trigger, context.JobDetail),
-            (context.RecoveringTriggerKey ?? context.Trigger.Key).Name,
-            context.Trigger.JobDataMap);
+        var data = context.Trigger.JobDataMap;
+        var trigger = OriginOf(context.Trigger.Key, data);
+        var job = ItemOf(context.JobDetail.Key, TenantStamps.Read(context.Trigger, context.JobDetail), trigger, data);
         try
         {
             if (jobException is not null)
@@ -47,6 +51,10 @@ internal sealed class JobAlarms(EtcdConnection cluster, SchedulerStart start, IL
             else if (context.Outcome is ExecutionOutcome.Succeeded)
             {
                 await _alarms.EndAsync(name, job, cancellationToken).ConfigureAwait(false);
+                if (IsManual(trigger))
+                {
+                    await _alarms.EndWithPrefixAsync(name, job + TriggerPart, cancellationToken).ConfigureAwait(false);
+                }
             }
         }
         catch (EtcdException denial) when (denial.Code is StatusCode.PermissionDenied && jobException is null)
@@ -65,16 +73,16 @@ internal sealed class JobAlarms(EtcdConnection cluster, SchedulerStart start, IL
     /// </summary>
     /// <param name="paths">The keys of the scheduler.</param>
     /// <param name="firing">The run.</param>
-    /// <param name="trigger">The name of the trigger that first started the run.</param>
+    /// <param name="trigger">Its trigger, without the suffix of the tenant.</param>
     /// <param name="data">The data of its trigger.</param>
     /// <param name="cancellation">Ends the wait.</param>
     /// <exception cref="EtcdException">The cluster did not answer.</exception>
     public async Task<bool> TryRaiseLostAsync(
-        JobPaths paths, StoredFiring firing, string trigger, JobDataMap data, CancellationToken cancellation)
+        JobPaths paths, StoredFiring firing, TriggerKey trigger, JobDataMap data, CancellationToken cancellation)
     {
         var name = NameOf(paths.Scheduler);
         var given = new JobKey(TenantStamps.GivenName(firing.JobKey.Name, firing.Tenant), firing.JobKey.Group);
-        var job = ItemOf(given, firing.Tenant, trigger, data);
+        var job = ItemOf(given, firing.Tenant, OriginOf(trigger, data), data);
         var text = $"The job {job} was not completed, because {firing.Instance} stopped or lost its connection.";
         try
         {
@@ -117,18 +125,22 @@ internal sealed class JobAlarms(EtcdConnection cluster, SchedulerStart start, IL
     // Names of schedulers can have characters that names of alarms cannot.
     private static string NameOf(string scheduler) => AlarmKeys.NameOf($"jobs.{scheduler}");
 
-    private static string ItemOf(JobKey job, Tenant? tenant, string trigger, JobDataMap data)
+    private static string ItemOf(JobKey job, Tenant? tenant, TriggerKey trigger, JobDataMap data)
     {
         var item = tenant is { IsUser: false } ? $"{job}{TenantStamps.SuffixOf(tenant)}" : $"{job}";
 
         // Quartz runs all inputs of a class as one job. The success of one input does not repair another.
         if (job.Group is SchedulerConstants.ScheduledJobGroup)
         {
-            return $"{item} {trigger}";
+            return $"{item} {trigger.Name}";
         }
 
-        return FindHash(data) is { } hash ? $"{item} (data {hash})" : item;
+        var work = FindHash(data) is { } hash ? $"{item} (data {hash})" : item;
+        return IsManual(trigger) ? work : $"{work}{TriggerPart}{trigger})";
     }
+
+    private static bool IsManual(TriggerKey trigger) =>
+        trigger.Name.StartsWith(ManualRuns.TriggerPrefix, StringComparison.Ordinal);
 
     // Returns null if the application has given no data. Data can be long or secret, so an item has only its hash.
     private static string? FindHash(JobDataMap data)

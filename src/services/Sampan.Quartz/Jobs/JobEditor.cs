@@ -1,7 +1,4 @@
-using System.Globalization;
-using System.Security.Cryptography;
 using Quartz;
-using Quartz.Extensibility;
 using Quartz.Serialization.SystemTextJson;
 using Sampan.JobHistories;
 using Sampan.JobStorage;
@@ -13,39 +10,21 @@ internal sealed class JobEditor(EtcdConnection connection, TimeProvider time)
 {
     /// <summary>Returns all triggers, and the jobs without triggers: by scheduler, group and name.</summary>
     /// <exception cref="EtcdException">The cluster refused the request or did not answer.</exception>
-    public async Task<IReadOnlyList<ScheduledJob>> ReadAsync(CancellationToken cancellation)
-    {
-        var found = await connection.ReadAsync(EtcdRange.Prefix(JobPaths.PrefixOfAll(connection.Root)), cancellation)
-            .ConfigureAwait(false);
-        return
-        [
-            .. found.All.Values.Where(key => JobPaths.HistoryOf(connection.Root, key.Key) is null)
-                .GroupBy(key => JobPaths.SchedulerOf(connection.Root, key.Key), StringComparer.Ordinal)
-                .OrderBy(keys => keys.Key, StringComparer.Ordinal)
-                .SelectMany(keys =>
-                {
-                    var jobs = DatabaseOf(keys.Key);
-                    jobs.Load(keys);
-                    return jobs.Read(tables => List(keys.Key, tables, [.. tables.Undeclared]));
-                }),
-        ];
-    }
+    public async Task<IReadOnlyList<ScheduledJob>> ReadAsync(CancellationToken cancellation) =>
+        JobsOf(await ReadAllAsync(cancellation).ConfigureAwait(false));
 
     /// <summary>Returns the stored runs of all schedulers, the newest one first.</summary>
     /// <exception cref="EtcdException">The cluster refused the request or did not answer.</exception>
-    public async Task<List<(string Scheduler, JobRun Run)>> ReadHistoryAsync(CancellationToken cancellation)
+    public async Task<List<(string Scheduler, JobRun Run)>> ReadHistoryAsync(CancellationToken cancellation) =>
+        HistoryOf(await ReadAllAsync(cancellation).ConfigureAwait(false));
+
+    /// <summary>Returns both the triggers and the runs, as they were at one moment.</summary>
+    /// <exception cref="EtcdException">The cluster refused the request or did not answer.</exception>
+    public async Task<(List<ScheduledJob> Jobs, List<(string Scheduler, JobRun Run)> History)> ReadWithHistoryAsync(
+        CancellationToken cancellation)
     {
-        var found = await connection.ReadAsync(EtcdRange.Prefix(JobPaths.PrefixOfAll(connection.Root)), cancellation)
-            .ConfigureAwait(false);
-        return
-        [
-            .. from key in found.All.Values
-               let scheduler = JobPaths.HistoryOf(connection.Root, key.Key)
-               where scheduler is not null
-               from run in HistoryPage.Read(key).Runs
-               orderby run.Started descending
-               select (scheduler, run),
-        ];
+        var found = await ReadAllAsync(cancellation).ConfigureAwait(false);
+        return (JobsOf(found), HistoryOf(found));
     }
 
     /// <summary>Pauses a trigger. Returns false if it does not wait for its next time.</summary>
@@ -58,48 +37,24 @@ internal sealed class JobEditor(EtcdConnection connection, TimeProvider time)
 
     /// <summary>Resumes a trigger. Returns false if it is not paused.</summary>
     /// <exception cref="EtcdException">The cluster refused the request or did not answer.</exception>
+    /// <exception cref="JobPersistenceException">It has changed since it was read, and is still paused.</exception>
     public Task<bool> ResumeAsync(ScheduledJob trigger, CancellationToken cancellation) =>
-        ChangeAsync(trigger, Resume, cancellation);
+        ChangeAsync(trigger, (jobs, key) => Resume(jobs, key, trigger.Revision), cancellation);
 
     /// <summary>Deletes a trigger, and a job that is not durable with its last one. Returns whether it did.</summary>
     /// <exception cref="EtcdException">The cluster refused the request or did not answer.</exception>
     public Task<bool> DeleteAsync(ScheduledJob trigger, CancellationToken cancellation) =>
         ChangeAsync(trigger, SchedulePlans.DeleteTrigger, cancellation);
 
-    /// <summary>Adds a trigger that starts a job once, now. Returns the number of instances that can run it.</summary>
-    /// <exception cref="EtcdException">The cluster refused the request or did not answer.</exception>
-    /// <exception cref="JobPersistenceException">The job does not exist any more, or the data is reserved.</exception>
-    public async Task<int> RunAsync(ScheduledJob job, JobDataMap data, CancellationToken cancellation)
+    private static bool Resume(JobTransaction jobs, TriggerKey key, long seenRevision)
     {
-        if (data.ContainsKey(TenantStamps.TenantEntry))
+        if (jobs.Find(key) is { Status: TriggerStatus.Paused } paused && paused.ModRevision != seenRevision)
         {
-            throw new JobPersistenceException($"The data has {TenantStamps.TenantEntry}, which only Sampan may set.");
+            throw new JobPersistenceException(
+                $"The trigger {key} was changed or paused again in the meantime, so it stays paused.");
         }
 
-        return await StartAsync(job, _ => data, cancellation).ConfigureAwait(false);
-    }
-
-    /// <summary>Like <see cref="RunAsync"/>, with the data and the tenant that the trigger has now.</summary>
-    /// <exception cref="EtcdException">The cluster refused the request or did not answer.</exception>
-    /// <exception cref="JobPersistenceException">The trigger does not exist any more.</exception>
-    public Task<int> RepeatAsync(ScheduledJob trigger, CancellationToken cancellation)
-    {
-        return StartAsync(trigger, ReadData, cancellation);
-
-        JobDataMap ReadData(JobTransaction jobs)
-        {
-            if (trigger.TriggerKey is not { } key || jobs.Find(key) is not { } stored)
-            {
-                throw new JobPersistenceException($"The trigger {trigger.Trigger} does not exist any more.");
-            }
-
-            return stored.OpenData(jobs.Json);
-        }
-    }
-
-    // An undeclared trigger becomes one that fires without a declaration.
-    private static bool Resume(JobTransaction jobs, TriggerKey key)
-    {
+        // An undeclared trigger becomes one that fires without a declaration.
         if (jobs.Find(key) is { Status: TriggerStatus.Waiting or TriggerStatus.Paused } trigger
             && jobs.Tables.IsUndeclared(trigger))
         {
@@ -122,6 +77,7 @@ internal sealed class JobEditor(EtcdConnection connection, TimeProvider time)
             Scheduler = scheduler,
             TriggerKey = trigger.Key,
             JobKey = trigger.JobKey,
+            Revision = trigger.ModRevision,
             State = $"{StateOf(tables, trigger)}".ToLowerInvariant(),
             Tenant = tables.TenantOf(trigger),
             IsUndeclared = undeclared.Contains(trigger),
@@ -157,27 +113,31 @@ internal sealed class JobEditor(EtcdConnection connection, TimeProvider time)
         return jobs;
     }
 
-    private async Task<int> StartAsync(
-        ScheduledJob job, Func<JobTransaction, JobDataMap> readData, CancellationToken cancellation)
-    {
-        var jobs = await LoadAsync(job.Scheduler, cancellation).ConfigureAwait(false);
-        var number = RandomNumberGenerator.GetInt32(int.MaxValue).ToString(CultureInfo.InvariantCulture);
-        var (transaction, _) = await jobs.ChangeAsync(
-            transaction =>
+    private Task<EtcdKeys> ReadAllAsync(CancellationToken cancellation) =>
+        connection.ReadAsync(EtcdRange.Prefix(JobPaths.PrefixOfAll(connection.Root)), cancellation);
+
+    private List<ScheduledJob> JobsOf(EtcdKeys found) =>
+    [
+        .. found.All.Values.Where(key => JobPaths.HistoryOf(connection.Root, key.Key) is null)
+            .GroupBy(key => JobPaths.SchedulerOf(connection.Root, key.Key), StringComparer.Ordinal)
+            .OrderBy(keys => keys.Key, StringComparer.Ordinal)
+            .SelectMany(keys =>
             {
-                var groups = transaction.TriggersOf(job.JobKey).Select(trigger => trigger.ExecutionGroup)
-                    .Distinct(StringComparer.Ordinal).ToList();
-                var trigger = (IOperableTrigger)TriggerBuilder.Create(time).WithIdentity($"MT_{number}")
-                    .ForJob(job.JobKey).UsingJobData(readData(transaction))
-                    .WithExecutionGroup(groups is [var only] ? only : null).StartNow().Build();
-                trigger.ComputeFirstFireTimeUtc(calendar: null);
-                SchedulePlans.AddTrigger(transaction, trigger, replace: false);
-                return true;
-            },
-            isVerified: false,
-            cancellation).ConfigureAwait(false);
-        return transaction.Tables.ActiveNodes.Count;
-    }
+                var jobs = DatabaseOf(keys.Key);
+                jobs.Load(keys);
+                return jobs.Read(tables => List(keys.Key, tables, [.. tables.Undeclared]));
+            }),
+    ];
+
+    private List<(string Scheduler, JobRun Run)> HistoryOf(EtcdKeys found) =>
+    [
+        .. from key in found.All.Values
+           let scheduler = JobPaths.HistoryOf(connection.Root, key.Key)
+           where scheduler is not null
+           from run in HistoryPage.Read(key).Runs
+           orderby run.Started descending
+           select (scheduler, run),
+    ];
 
     private async Task<bool> ChangeAsync(
         ScheduledJob trigger, Func<JobTransaction, TriggerKey, bool> change, CancellationToken cancellation)

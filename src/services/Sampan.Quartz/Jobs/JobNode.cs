@@ -380,12 +380,13 @@ internal sealed class JobNode(
                 continue;
             }
 
+            var lost = reports.DescribeLost(firing);
             var (_, isRestarted) = await jobs.ChangeAsync(
                 transaction => RecoveryPlans.Recover(transaction, firing, isOwn, time), isVerified: false, stop)
                 .ConfigureAwait(false);
             if (isRestarted is not null && !isOwn)
             {
-                reports.AddLost(firing);
+                reports.AddLost(lost, isRestarted.Value);
             }
 
             if (isRestarted == true)

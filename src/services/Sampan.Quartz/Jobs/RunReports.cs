@@ -20,18 +20,25 @@ internal sealed class RunReports(JobDatabase jobs, JobHistory history, JobAlarms
     public void AddEnded(StoredFiring firing, TriggeredJobCompleteContext ended, DateTimeOffset now)
     {
         var run = JobRun.Of(firing, ended.Outcome, ended.Exception, now);
-        history.Add(run);
+        var isLeft = run.Error is not null && ended.Instruction is not SchedulerInstruction.RetryTrigger;
+        history.Add(isLeft ? run with { Input = FindInput(firing, run, ended.Trigger.JobDataMap) } : run);
         if (ended.Outcome is ExecutionOutcome.Failed)
         {
             Count(run);
         }
     }
 
-    /// <summary>Reports a lost run whose firing this node has deleted.</summary>
-    public void AddLost(StoredFiring firing)
+    /// <summary>Describes a lost run. Call it before the recovery, which can delete its trigger and its job.</summary>
+    public JobRun DescribeLost(StoredFiring firing)
     {
         var run = JobRun.OfLost(firing);
-        history.Add(run);
+        return FindData(firing) is { } data ? run with { Input = FindInput(firing, run, data) } : run;
+    }
+
+    /// <summary>Reports a lost run whose firing this node has deleted.</summary>
+    public void AddLost(JobRun run, bool isRestarted)
+    {
+        history.Add(isRestarted ? run with { Input = null } : run);
         Count(run);
     }
 
@@ -44,23 +51,42 @@ internal sealed class RunReports(JobDatabase jobs, JobHistory history, JobAlarms
             return true;
         }
 
-        // A run that repeats a lost one has a trigger of its own.
-        var data = ReadData(firing);
-        var trigger = data.Text(SchedulerConstants.FailedJobOriginalTriggerName)
-            ?? TenantStamps.GivenName(firing.TriggerKey.Name, firing.Tenant);
-        return await alarms.TryRaiseLostAsync(jobs.Paths, firing, trigger, data, cancellation).ConfigureAwait(false);
+        var data = FindData(firing) ?? [];
+        return await alarms.TryRaiseLostAsync(jobs.Paths, firing, TriggerOf(firing), data, cancellation)
+            .ConfigureAwait(false);
     }
 
-    private JobDataMap ReadData(StoredFiring firing)
+    private static TriggerKey TriggerOf(StoredFiring firing) =>
+        new(TenantStamps.GivenName(firing.TriggerKey.Name, firing.Tenant), firing.TriggerKey.Group);
+
+    private RunInput? FindInput(StoredFiring firing, JobRun run, JobDataMap data)
+    {
+        // The history cuts long names, and a repetition must not start a job with another name.
+        if (jobs.Read(tables => tables.Find(firing.JobKey)) is not { } job
+            || !job.Key.Equals(new JobKey(run.Name, run.Group)))
+        {
+            return null;
+        }
+
+        // The repetition has a trigger of its own, but its success ends the alarm of this trigger.
+        var repeated = new JobDataMap();
+        data.ToList().ForEach(entry => repeated[entry.Key] = entry.Value);
+        var origin = JobAlarms.OriginOf(TriggerOf(firing), data);
+        repeated[SchedulerConstants.FailedJobOriginalTriggerName] = origin.Name;
+        repeated[SchedulerConstants.FailedJobOriginalTriggerGroup] = origin.Group;
+        return RunInput.Of(repeated, job, jobs.Json);
+    }
+
+    private JobDataMap? FindData(StoredFiring firing)
     {
         try
         {
-            return jobs.Read(tables => tables.Find(firing.TriggerKey))?.OpenData(jobs.Json) ?? [];
+            return jobs.Read(tables => tables.Find(firing.TriggerKey))?.OpenData(jobs.Json);
         }
         catch (JobPersistenceException)
         {
             // Data that this version of the application cannot read must not block the recovery.
-            return [];
+            return null;
         }
     }
 

@@ -22,6 +22,9 @@ internal sealed record ScheduledJob
     /// <summary>Group and name of the job.</summary>
     public string Job => $"{JobKey}";
 
+    /// <summary>The revision of the trigger's last change.</summary>
+    public long Revision { get; init; }
+
     /// <summary>The state of the trigger, as Quartz calls it.</summary>
     public string? State { get; init; }
 

@@ -18,7 +18,7 @@ public sealed class DeadLetterMovesTests : IDisposable
     public async Task A_retry_stops_if_its_letters_have_moved()
     {
         _region.Send("a=1 b=2 c=3");
-        var moves = Moves(beforeFirstCommand: () => Moves().RemoveAsync("dead/0/1/1001", retry: null));
+        var moves = Moves(beforeFirstCommand: () => RemoveAsync(1, retry: null));
 
         var error = await Assert.ThrowsAsync<CommandException>(() => moves.RetryAsync(_region.Status, _retry));
 
@@ -37,19 +37,35 @@ public sealed class DeadLetterMovesTests : IDisposable
     }
 
     [Theory]
-    [InlineData("dead/0/1/1001", "of retry")]
-    [InlineData("dead/0/2/1002", "of dead")]
-    public async Task A_letter_above_a_limit_is_named_before_any_change_and_can_be_deleted(string id, string limit)
+    [InlineData(1, "of retry")]
+    [InlineData(2, "of dead")]
+    public async Task A_letter_above_a_limit_is_named_before_any_change_and_can_be_deleted(int offset, string limit)
     {
         _region.Send(CompactedReplica.Batch($"a=1 b={new string('2', 2_000_000)} c=3", compression: 4));
 
-        var error = await Assert.ThrowsAsync<CommandException>(() => Moves().RemoveAsync(id, _retry));
+        var error = await Assert.ThrowsAsync<CommandException>(() => RemoveAsync(offset, _retry));
 
         Assert.Matches($"at offset 1 .* max.message.bytes {limit}", error.Message);
         Assert.Equal("0:a=1 1:b=2 2:c=3", Show(_dead));
-        await Moves().RemoveAsync("dead/0/1/1001", retry: null);
+        await RemoveAsync(1, retry: null);
         Assert.Equal("3:a=1 4:c=3", Show(_dead));
     }
+
+    [Fact]
+    public async Task A_position_that_has_moved_removes_nothing()
+    {
+        _region.Send("a=1 b=2 c=3");
+        Assert.True(await RemoveAsync(1, retry: null));
+
+        Assert.False(await RemoveAsync(1, retry: null));
+        Assert.False(await RemoveAsync(2, _retry));
+        Assert.False(await Moves().TryRemoveAsync(partition: 0, offset: 3, "another", retry: null));
+        Assert.False(await Moves().TryRemoveAsync(partition: 1, offset: 3, "another", retry: null));
+        Assert.Equal("3:a=1 4:c=3", Show(_dead));
+    }
+
+    private Task<bool> RemoveAsync(int offset, Topic? retry) =>
+        Moves().TryRemoveAsync(partition: 0, offset, $"dead/0/{offset}/{1000 + offset}", retry);
 
     private string Show(Topic topic) => CompactedReplica.Show(_region.Replica.ReadAll(new PartitionId(topic.Id, 0)));
 

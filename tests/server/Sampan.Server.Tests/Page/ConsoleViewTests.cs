@@ -67,46 +67,69 @@ public sealed class ConsoleViewTests : IAsyncLifetime, IAsyncDisposable
     }
 
     [Fact]
-    public async Task An_outdated_edit_shows_the_other_change_and_keeps_it()
+    public async Task An_outdated_edit_is_a_conflict_and_is_never_merged()
     {
-        await PublishAsync(0, """{"a":1,"b":1}""");
-        var seen = (await PreviewAsync(1, """{"a":2,"b":1}"""))["seen"];
-        await PublishAsync(1, """{"a":1,"b":2}""");
+        await PublishAsync("""{"L":["alpha","beta","gamma"]}""");
+        var outdated = await EditAsync("""{"L":["alpha","BETA","gamma"]}""");
+        await PublishAsync("""{"L":["beta","gamma"]}""");
 
-        string[] outdated = ["document=shop", "base=1", """text={"a":2,"b":1}""", $"seen={seen}"];
         foreach (var change in (string[])["publish", "rollback", "promote"])
         {
             await RefuseAsync("in the meantime", $"config/{change}", outdated);
         }
 
-        var preview = await PreviewAsync(1, """{"a":2,"b":1}""");
-        Assert.Equal("""[{"name":"b","before":"1","after":"2"}]""", preview["others"]!["rows"]!.ToJsonString());
-        Assert.Equal("""[{"name":"a","before":"1","after":"2"}]""", preview["changes"]!["rows"]!.ToJsonString());
-        await PublishAsync(1, """{"a":2,"b":1}""");
-        var text = $"{(await AskAsync("config/text", "document=shop"))["text"]}";
-        Assert.Equal("""{"a":2,"b":2}""", JsonNode.Parse(text)!.ToJsonString());
+        var conflict = (await AskAsync("config/preview", outdated))["conflict"]!;
+        Assert.Equal(["L:0", "L:1", "L:2"], conflict["changes"]!["rows"]!.AsArray().Select(row => $"{row!["name"]}"));
+        Assert.Equal("""{"L":["beta","gamma"]}""", JsonNode.Parse($"{conflict["text"]}")!.ToJsonString());
     }
 
     [Fact]
-    public async Task A_secret_is_never_shown_and_survives_an_edit()
+    public async Task A_secret_is_never_shown_and_never_passes_to_another_item()
     {
         await _store.PutAsync("/sampan/config/shop/current", """{"release":1,"last":1}""");
-        await _store.PutAsync("/sampan/config/shop/releases/1", """{"values":{"Key":"jwe:{cipher}","a":"1"}}""");
-
-        await PublishAsync(1, """{"Key":"(secret)","a":2}""");
-        await PublishAsync(2, """{"a":3}""");
-
-        var stored = await _store.GetAsync("/sampan/config/shop/releases/3");
-        Assert.Contains("jwe:{cipher}", stored, StringComparison.Ordinal);
-        foreach (var view in (string[])["text", "values", "release"])
+        await _store.PutAsync("/sampan/config/shop/releases/1", """
+            {"values":{"B:0:Url":"a","B:0:Key":"jwe:{cipher-a}","B:1:Url":"b","B:1:Key":"jwe:{cipher-b}"}}
+            """);
+        foreach (var view in (string[])["text", "show", "release"])
         {
             var answer = await AskAsync($"config/{view}", "document=shop", "release=1");
-            Assert.Contains("(secret)", answer.ToJsonString(), StringComparison.Ordinal);
+            Assert.Contains("(secret ", answer.ToJsonString(), StringComparison.Ordinal);
             Assert.DoesNotContain("cipher", answer.ToJsonString(), StringComparison.Ordinal);
         }
 
-        await RefuseAsync("is a secret", "config/preview", "document=shop", "base=3", """text={"Key":"plain"}""");
-        await RefuseAsync("renamed", "config/preview", "document=shop", "base=3", """text={"New":"(secret)"}""");
+        var key = JsonNode.Parse($"{(await AskAsync("config/text", "document=shop"))["text"]}")!["B:1:Key"];
+        var beta = $$"""{"Url":"b","Key":"{{key}}"}""";
+        foreach (var (text, reason) in ((string, string)[])
+        [
+            ($$"""{"B":[{{beta}}]}""", "B:0:Key has the secret of B:1:Key"),
+            ("""{"B":[{"Url":"b","Key":"(secret)"}]}""", "has no such secret"),
+            ("""{"B":[{"Url":"b","Key":"plain"}]}""", "is a secret"),
+        ])
+        {
+            await RefuseAsync(reason, "config/publish", await EditAsync(text));
+        }
+
+        await PublishAsync("""{"B":{"1":""" + beta + "}}");
+        Assert.Equal(
+            """{"B:1:Key":"jwe:{cipher-b}","B:1:Url":"b"}""",
+            JsonNode.Parse((await _store.GetAsync("/sampan/config/shop/releases/2"))!)!["values"]!.ToJsonString());
+    }
+
+    [Fact]
+    public async Task A_rollout_must_select_an_instance_and_a_rejected_release_is_not_offered_again()
+    {
+        await PublishAsync("""{"a":1}""");
+        await PublishAsync("""{"a":2}""");
+        await _store.PutAsync("/sampan/applied/shop/vm:80", """
+            {"releases":{"shop":1},"rejected":{"shop":{"release":2}},"labels":{"instance":"vm:80","zone":"a"}}
+            """);
+        await PublishAsync("""{"a":3}""");
+        Assert.False((bool)(await AskAsync("config/show", "document=shop"))["canRollBack"]!);
+        Assert.Contains("rejected release 2", $"{(await AskAsync("config/rollback-plan", "document=shop"))["risk"]}");
+
+        var edit = await EditAsync("""{"a":4}""");
+        await RefuseAsync("selects no running instance", "config/publish", [.. edit, "labels=instance=127.0.0.1:80"]);
+        await AskAsync("config/publish", [.. edit, "labels=zone=a"]);
     }
 
     [Fact]
@@ -196,14 +219,14 @@ public sealed class ConsoleViewTests : IAsyncLifetime, IAsyncDisposable
 
     private static byte[] Bytes(string text) => Encoding.UTF8.GetBytes(text);
 
-    private Task<JsonNode> PreviewAsync(int from, string text) =>
-        AskAsync("config/preview", "document=shop", $"base={from}", $"text={text}");
-
-    private async Task PublishAsync(int from, string text)
+    // Returns the fields of an edit that begins now.
+    private async Task<string[]> EditAsync(string text)
     {
-        var seen = (await PreviewAsync(from, text))["seen"];
-        await AskAsync("config/publish", "document=shop", $"base={from}", $"text={text}", $"seen={seen}");
+        var begun = await AskAsync("config/text", "document=shop");
+        return ["document=shop", $"base={begun["base"]}", $"revision={begun["revision"]}", $"text={text}"];
     }
+
+    private async Task PublishAsync(string text) => await AskAsync("config/publish", await EditAsync(text));
 
     private Task<HttpResponseMessage> SendAsync(string view, string[] pairs)
     {

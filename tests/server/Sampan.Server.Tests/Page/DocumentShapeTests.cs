@@ -1,5 +1,6 @@
 using System.Text.Json.Nodes;
 using Sampan.Base;
+using Sampan.Documents;
 using Sampan.Operations.Documents;
 
 namespace Sampan.Server.Tests.Page;
@@ -19,6 +20,39 @@ public sealed class DocumentShapeTests
         var (values, shape) = DocumentText.Parse($"// A comment\n{File}", "file");
 
         Assert.Equal(File, Compact(DocumentShape.Write(values, shape)));
+    }
+
+    [Theory]
+    [InlineData("""{"A":null,"B":{},"C":[],"D":["a",null,"c"],"E":[{},[]]}""")]
+    [InlineData("{}")]
+    public void Nulls_and_empty_sections_stay(string file)
+    {
+        var (values, shape) = DocumentText.Parse(file, "file");
+
+        Assert.Equal(file, Compact(DocumentShape.Write(values, shape)));
+    }
+
+    [Theory]
+    [InlineData("""{"A":"\ud800"}""")]
+    [InlineData("""{"\udc00":1}""")]
+    public void Half_of_a_surrogate_pair_is_refused(string file) => Assert.StartsWith(
+        "file, line 2: ",
+        Assert.Throws<PublishException>(() => DocumentText.Parse($"\n{file}", "file")).Message,
+        StringComparison.Ordinal);
+
+    [Theory]
+    [InlineData("1")]
+    [InlineData("{}")]
+    [InlineData("[[]]")]
+    public void A_text_that_expands_beyond_a_release_is_refused_before_it_is_expanded(string item)
+    {
+        var file = $"{{\"{new string('n', 30_000)}\":[{string.Join(',', Enumerable.Repeat(item, 5_000))}]}}";
+        var allocated = GC.GetAllocatedBytesForCurrentThread();
+
+        var error = Assert.Throws<PublishException>(() => DocumentText.Parse(file, "file"));
+
+        Assert.Contains("too large", error.Message, StringComparison.Ordinal);
+        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - allocated, 0, DocumentPublisher.SizeBytesMax);
     }
 
     [Fact]
@@ -46,7 +80,7 @@ public sealed class DocumentShapeTests
             for (var count = random.NextBelow(6); count > 0; count--)
             {
                 var name = string.Join(':', Enumerable.Range(0, 1 + random.NextBelow(2)).Select(_ => Pick(_names)));
-                values[name] = Pick(_values);
+                values[name] = random.NextBelow(8) == 0 ? null : Pick(_values);
             }
 
             var shape = i % 100 == 0 ? Pick(_values) : $"{{\"{Pick(_names)}\":{ShapeOf(3)},\"a\":{ShapeOf(2)}}}";

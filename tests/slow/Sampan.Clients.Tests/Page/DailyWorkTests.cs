@@ -76,6 +76,7 @@ public sealed class DailyWorkTests
     {
         Edit(browser, """{"Payments": {"Retries": 4}}""");
         browser.Fill("Only instances", "zone=moon");
+        browser.Fill("Allow a rollout", Keys.Space);
         browser.Confirm("Publish", "Release 3 of shop is for zone=moon.");
         browser.ExpectView("0 of 1 instance use it.");
         browser.Press("Change the rollout");
@@ -141,7 +142,7 @@ public sealed class DailyWorkTests
     {
         await shop.ScheduleExportAsync("north");
         browser.Press("Jobs");
-        browser.Expect("main", "Repeat");
+        browser.Expect("main", "DEFAULT.yearly\tnormal");
         browser.Press("DEFAULT.export");
         browser.ExpectView("IOException: The archive is down.");
         browser.Press("Repeat DEFAULT.yearly");
