@@ -1,8 +1,0 @@
-namespace Sampan.Operations;
-
-/// <summary>The user of a request.</summary>
-/// <param name="Name">The name with which changes are stored.</param>
-/// <param name="MayWrite">
-/// Whether the user may change all keys with a prefix. It only selects the buttons: the member checks each change.
-/// </param>
-internal sealed record ViewUser(string Name, Func<string, bool> MayWrite);
