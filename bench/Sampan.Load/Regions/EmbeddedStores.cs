@@ -128,6 +128,7 @@ internal static class EmbeddedStores
         for (var i = 0; i < ports.Length; i++)
         {
             options.Stores.Add((ulong)i + 1, string.Create(CultureInfo.InvariantCulture, $"127.0.0.1:{ports[i]}"));
+            options.Founders.Add((ulong)i + 1);
         }
 
         return SampanStore.StartAsync(options, groups => groups.AddKeyValues(

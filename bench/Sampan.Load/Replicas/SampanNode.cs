@@ -27,6 +27,7 @@ internal sealed class SampanNode : INode
         for (var i = 0; i < ports.Length; i++)
         {
             options.Stores.Add((ulong)i + 1, string.Create(CultureInfo.InvariantCulture, $"127.0.0.1:{ports[i]}"));
+            options.Founders.Add((ulong)i + 1);
         }
 
         options.RequestTimeout = TimeSpan.FromSeconds(30);
