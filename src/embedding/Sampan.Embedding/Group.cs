@@ -44,6 +44,7 @@ public sealed class Group<TState>
     private readonly RequestRetries _retries;
     private readonly RequestMeter _meter;
     private readonly CurrentTerm _term;
+    private readonly SharedReads _reads;
 
     /// <summary>
     /// The only group of a store with this kind of state. Dependency injection uses it; other code calls
@@ -62,6 +63,7 @@ public sealed class Group<TState>
         _retries = shared._retries;
         _meter = shared._meter;
         _term = shared._term;
+        _reads = shared._reads;
     }
 
     internal Group(GroupId group, SampanStore store, CommandSet<TState> commands)
@@ -78,6 +80,10 @@ public sealed class Group<TState>
         _client = new StreamClient<TState>(commands, stream);
         _meter = store.Meter;
         _term = new CurrentTerm();
+        _reads = new SharedReads(
+            run => SendReadAsync(run, ReadConsistency.Linearizable, CancellationToken.None),
+            store.Host.Completions,
+            store.Host.HasWaitingCallers);
     }
 
     /// <summary>
@@ -311,10 +317,33 @@ public sealed class Group<TState>
         }
     }
 
-    private async ValueTask<TResult> ReadOnceAsync<TResult>(
+    private ValueTask<TResult> ReadOnceAsync<TResult>(
         Func<TState, TResult> read, ReadConsistency consistency, CancellationToken cancellation)
     {
         var reader = new StateReader<TState, TResult>(read) { Copies = true };
+        if (consistency != ReadConsistency.Linearizable || !_reads.IsWorthJoining)
+        {
+            return ReadAloneAsync(reader, consistency, cancellation);
+        }
+
+        var shared = new SharedRead<TState, TResult>(reader, cancellation);
+        if (!shared.Task.IsCanceled)
+        {
+            _reads.Add(shared);
+        }
+
+        return new(shared.Task);
+    }
+
+    private async ValueTask<TResult> ReadAloneAsync<TResult>(
+        StateReader<TState, TResult> reader, ReadConsistency consistency, CancellationToken cancellation)
+    {
+        await SendReadAsync(reader, consistency, cancellation).ConfigureAwait(false);
+        return reader.Result;
+    }
+
+    private async Task SendReadAsync(IStateReader reader, ReadConsistency consistency, CancellationToken cancellation)
+    {
         var attempts = _retries.Begin(
             consistency == ReadConsistency.Local ? RepeatedRequest.LocalRead : RepeatedRequest.Read, cancellation);
         try
@@ -347,7 +376,5 @@ public sealed class Group<TState>
         {
             attempts.End();
         }
-
-        return reader.Result;
     }
 }

@@ -38,6 +38,7 @@ internal sealed class Threads : Rule
         ("src/engine/Sampan.MultiRaft/Requests/JoinedRead.cs", _atomics),
         ("src/engine/Sampan.MultiRaft/Requests/OpenRequests.cs", [.. _locks, "lock"]),
         ("src/engine/Sampan.MultiRaft/Requests/RemoteRequests.cs", [.. _locks, "lock"]),
+        ("src/engine/Sampan.MultiRaft.Abstractions/CompletionRun.cs", _atomics),
         ("src/engine/Sampan.MultiRaft.Abstractions/ViewReader.cs", ["Lock", "lock"]),
         ("src/engine/Sampan.MultiRaft.Abstractions/Writes/", ["Lock", "lock"]),
         ("src/engine/Sampan.MultiRaft/Groups/ContactSummary.cs", ["Lock", "lock"]),

@@ -122,6 +122,26 @@ public sealed class ReadBatchTests
     }
 
     [Fact]
+    public void A_run_counts_all_its_reads_and_delivers_its_answers_whenever_other_groups_have_their_turn()
+    {
+        for (var round = 0; round < 2; round++)
+        {
+            var run = new SlowRun(_cluster, count: 95);
+            var all = _follower.Group(1).ReadAsync(run, ReadConsistency.Linearizable, CancellationToken.None).AsTask();
+            var excess = Begin();
+
+            _cluster.RunUntil(() => all.IsCompleted);
+
+            Assert.True(all.IsCompletedSuccessfully);
+            Assert.Equal(RaftErrorCode.Busy, CodeOf(excess));
+
+            // A turn lasts a millisecond.
+            Assert.Equal(95, run.Deliveries.Sum());
+            Assert.InRange(run.Deliveries.Max(), 2, 10);
+        }
+    }
+
+    [Fact]
     public void A_store_that_stops_fails_each_read_of_open_and_closed_batches()
     {
         HoldAnswers();
@@ -174,4 +194,23 @@ public sealed class ReadBatchTests
         ReadConsistency consistency = ReadConsistency.Linearizable,
         CancellationToken cancellation = default) =>
         _follower.Group(1).ReadAsync(Encoding.UTF8.GetBytes(query), consistency, cancellation).AsTask();
+
+    private sealed class SlowRun(HostCluster cluster, int count) : IReadRun
+    {
+        private int _answered;
+
+        public int Count => count;
+
+        public bool HasMore => _answered < count;
+
+        public List<int> Deliveries { get; } = [];
+
+        public void Read(IStateMachine machine, LogId applied)
+        {
+            _answered++;
+            cluster.Time.Advance(TimeSpan.FromMicroseconds(100));
+        }
+
+        public void Deliver() => Deliveries.Add(_answered - Deliveries.Sum());
+    }
 }

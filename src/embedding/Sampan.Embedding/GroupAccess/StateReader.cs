@@ -21,6 +21,9 @@ internal sealed class StateReader<TState, TResult>(Func<TState, TResult> read) :
     /// <summary>Completes when the state may have changed since the read.</summary>
     public Task NextChange { get; private set; } = Task.CompletedTask;
 
+    /// <summary>What the function threw; null if it has not.</summary>
+    public Exception? Failure => _failure?.SourceException;
+
     /// <summary>What the function returned. Throws its exception, if there was one.</summary>
     public TResult Result
     {

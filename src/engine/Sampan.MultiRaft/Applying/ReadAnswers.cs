@@ -51,7 +51,22 @@ internal sealed class ReadAnswers(MonotonicClock clock, ICompletionQueue complet
     {
         while (batch.Unanswered is { } read)
         {
-            if (Read(queue, read.Reader, read.Query, allowsView: true) is { } failure)
+            var failure = Read(queue, read.Reader, read.Query, allowsView: true);
+            if (read.Run is { } run)
+            {
+                while (failure is null && run.HasMore && clock.Now < End)
+                {
+                    failure = Read(queue, run, query: default, allowsView: true);
+                }
+
+                run.Deliver();
+                if (failure is null && run.HasMore)
+                {
+                    return;
+                }
+            }
+
+            if (failure is not null)
             {
                 read.Fail(failure);
             }

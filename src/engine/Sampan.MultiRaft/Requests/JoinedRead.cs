@@ -22,7 +22,13 @@ internal sealed class JoinedRead(ReadOnlyMemory<byte> query, IStateReader? reade
     public ReadOnlyMemory<byte> Query => query;
 
     /// <summary>A read that is an object; null if it is a query.</summary>
-    public IStateReader? Reader => reader;
+    public IStateReader? Reader { get; } = reader;
+
+    /// <summary>The <see cref="Reader"/>, if it has the reads of many callers.</summary>
+    public IReadRun? Run { get; } = reader as IReadRun;
+
+    /// <summary>The number of requests that it counts as.</summary>
+    public int Count => Run?.Count ?? 1;
 
     /// <summary>The read that joined the batch after this one.</summary>
     public JoinedRead? Next { get; set; }

@@ -108,7 +108,7 @@ internal sealed class OpenRequests
         {
             if (_closed is null && HasCapacity(load, read.Query.Length))
             {
-                Note(load, 1, read.Query.Length);
+                Note(load, read.Count, read.Query.Length);
                 if ((kind == RequestKind.Read ? load.Reads : load.LocalReads) is { } open)
                 {
                     open.Add(read);

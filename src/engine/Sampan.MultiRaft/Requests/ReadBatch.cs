@@ -35,7 +35,7 @@ internal sealed class ReadBatch
     public void Advance()
     {
         Invariant.Holds(Unanswered is not null);
-        Answered = (Answered.Count + 1, Answered.Bytes + Unanswered.Query.Length);
+        Answered = (Answered.Count + Unanswered.Count, Answered.Bytes + Unanswered.Query.Length);
         Unanswered = Unanswered.Next;
     }
 
