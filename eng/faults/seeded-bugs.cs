@@ -385,7 +385,7 @@ internal static class Sources
             private const SimulatedWorkload Placement = (SimulatedWorkload)9;
             private const SimulatedWorkload Restores = (SimulatedWorkload)20;
 
-            // Plain seeds draw neither sagas, which take several times as long, nor regions or the queue.
+            // Plain seeds draw neither alarms, which take several times as long, nor regions or the queue.
             private static SimulatedWorkload? _workload;
 
             public static int Run()

@@ -24,9 +24,10 @@ public sealed class TripTests
 
         Assert.Equal("approval", (await saga.RunAsync(trip, "17")).WaitingFor);
         (await client.PostAsync($"/trips/17/{decision}", content: null)).EnsureSuccessStatusCode();
-        var result = await saga.RunAsync(trip, "17");
+        var result = await saga.WaitAsync("17");
 
         var bookings = await client.GetFromJsonAsync<string[]>("/bookings") ?? [];
-        Assert.Equal(expected.Replace("CODE", result.Results.Get<Ticket>("flight").Code), string.Join("; ", bookings));
+        var code = result?.Results.Get<Ticket>("flight").Code;
+        Assert.Equal(expected.Replace("CODE", code), string.Join("; ", bookings));
     }
 }

@@ -1,5 +1,4 @@
 // Books a flight and a hotel, waits for a person's approval, and pays. The README has the commands.
-using System.Collections.Concurrent;
 using Sampan;
 
 var builder = WebApplication.CreateBuilder(args);
@@ -13,6 +12,8 @@ builder.Services.AddSaga<Trip>("trip", saga => saga
     .WaitFor("approval", TimeSpan.FromDays(3))
     .Post("pay", "http://trips/pay").WithClient("payments").WithCallLimit(TimeSpan.FromMinutes(2))
     .Finally("notify", "http://trips/notify"));
+var bookings = new Bookings();
+builder.Services.AddSingleton(bookings).AddPayouts().AddSubscriptions();
 
 var app = builder.Build();
 app.MapPut("/trips/{id}", async (string id, Trip trip, Saga<Trip> saga, CancellationToken stop) =>
@@ -23,22 +24,21 @@ app.MapPut("/trips/{id}", async (string id, Trip trip, Saga<Trip> saga, Cancella
 });
 app.MapPost("/trips/{id}/approve", (string id, Saga<Trip> saga) => saga.SignalAsync(id, "approval"));
 app.MapPost("/trips/{id}/reject", (string id, string why, Saga<Trip> saga) => saga.RefuseAsync(id, "approval", why));
+app.MapPayouts();
+app.MapSubscriptions();
 
-// These endpoints stand in for other services, which would map transactional steps (see samples/Bank).
-var bookings = new ConcurrentDictionary<(string Saga, string Step), string>();
-app.MapPost("/flight/book", (SagaCall call) => new Ticket(Book(call, $"SP{Random.Shared.Next(100, 1000)}")));
-app.MapPost("/hotel/book", (SagaCall call, Stay stay) => Book(call, $"{stay.City}, arriving on {stay.Flight}"));
-app.MapPost("/cancel", (SagaCall call) => bookings[(call.Saga, call.Step)] = "canceled");
+// These endpoints stand in for other services.
+app.MapPost("/flight/book", (SagaCall call) => new Ticket(bookings.Book(call, $"SP{Random.Shared.Next(100, 1000)}")));
+app.MapPost("/hotel/book", (SagaCall call, Stay stay) =>
+    bookings.Book(call, $"{stay.City}, arriving on {stay.Flight}"));
+app.MapPost("/cancel", (SagaCall call) => bookings.Cancel(call));
 app.MapPost("/pay", (SagaCall call, Trip trip, HttpRequest request) =>
     request.Headers.Authorization == $"Bearer {token}"
-        ? Results.Ok(Book(call, $"{trip.Price}"))
+        ? Results.Ok(bookings.Book(call, $"{trip.Price}"))
         : Results.Unauthorized());
-app.MapPost("/notify", (SagaCall call, SagaEnd<Trip> end) => Book(call, $"{end.Id} {end.State}"));
-app.MapGet("/bookings", () => bookings.Select(one => $"{one.Key.Step}: {one.Value}").Order());
+app.MapPost("/notify", (SagaCall call, SagaEnd<Trip> end) => bookings.Book(call, $"{end.Id} {end.State}"));
+app.MapGet("/bookings", () => bookings.All);
 app.Run();
-
-// A repeated or late call changes nothing.
-string Book(SagaCall call, string booking) => bookings.GetOrAdd((call.Saga, call.Step), booking);
 
 public sealed record Trip(string City, int Price);
 

@@ -48,8 +48,8 @@ internal static class InboxScanCommand
         {
             databases, since,
         };
-        command.SetAction((parsed, stop) => connection.RunAsync(parsed, cluster => ScanAsync(
-            parsed.InvocationConfiguration, cluster, parsed.GetValue(databases) ?? [], parsed.GetValue(since), stop)));
+        command.SetAction((parsed, stop) => connection.RunSagasAsync(parsed, reader => ScanAsync(
+            parsed.InvocationConfiguration, reader, parsed.GetValue(databases) ?? [], parsed.GetValue(since), stop)));
         return command;
     }
 
@@ -67,7 +67,7 @@ internal static class InboxScanCommand
 
     private static async Task<int> ScanAsync(
         InvocationConfiguration console,
-        ClusterAccess cluster,
+        SagaReader reader,
         string[] databases,
         DateTimeOffset since,
         CancellationToken stop)
@@ -91,7 +91,7 @@ internal static class InboxScanCommand
         }
 
         // A saga is stored before its first step, so this order lists none that starts meanwhile.
-        var known = await new SagaReader(cluster.Connection).ReadUuidsAsync(stop);
+        var known = await reader.ReadUuidsAsync(since - (2 * _margin), stop);
         var lost = rows.Where(row => !known.Contains(row[1])).OrderBy(row => row[0], StringComparer.Ordinal)
             .GroupBy(row => row[1], StringComparer.Ordinal).ToList();
         foreach (var saga in lost)

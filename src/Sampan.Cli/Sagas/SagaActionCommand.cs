@@ -9,7 +9,7 @@ namespace Sampan.Cli.Sagas;
 /// <summary><c>sampan sagas retry</c>, <c>undo</c>, <c>refuse</c> and <c>resolve</c>.</summary>
 internal static class SagaActionCommand
 {
-    // The owner can be slow or paused, and another instance then takes over after its session.
+    // The owner can be slow or paused, and another instance then takes over at the end of its claim.
     private static readonly TimeSpan _patience = TimeSpan.FromSeconds(10);
 
     /// <summary>Creates the command for an action.</summary>
@@ -37,15 +37,15 @@ internal static class SagaActionCommand
             command.Add(result);
         }
 
-        command.SetAction((parsed, cancellation) => connection.RunAsync(parsed, async cluster =>
+        command.SetAction((parsed, cancellation) => connection.RunSagasAsync(parsed, async reader =>
         {
             var console = parsed.InvocationConfiguration;
             string[] words = [.. parsed.GetValue(before) ?? [], .. parsed.GetValue(saga) ?? []];
             var request = kind with
             {
-                By = cluster.Author,
+                By = reader.Cluster.Author,
                 Reason = parsed.GetValue(reason),
-                At = cluster.Time.GetUtcNow(),
+                At = reader.Cluster.Time.GetUtcNow(),
                 Result = parsed.GetValue(result),
             };
 
@@ -60,16 +60,16 @@ internal static class SagaActionCommand
 
             if (filter.IsUsed(parsed))
             {
-                var sagas = await filter.ReadAsync(parsed, cluster.Connection, cancellation);
+                var sagas = await filter.ReadAsync(parsed, reader, cancellation);
                 return await SagaBatch.RunAsync(
-                    console, sagas, one => RequestAsync(cluster, one, request, $"{one.Path}: ", cancellation),
+                    console, sagas, one => RequestAsync(reader, one, request, $"{one.Path}: ", cancellation),
                     cancellation);
             }
 
-            var (found, problem) = await SagaChoice.FindAsync(cluster.Connection, words, cancellation);
+            var (found, problem) = await SagaChoice.FindAsync(reader, words, cancellation);
             var report = found is null
                 ? (1, problem)
-                : await RequestAsync(cluster, found, request, string.Empty, cancellation);
+                : await RequestAsync(reader, found, request, string.Empty, cancellation);
             return await SagaBatch.PrintAsync(console, report);
         }));
         return command;
@@ -107,34 +107,28 @@ internal static class SagaActionCommand
 
     // Returns an exit code and a line. The label begins the lines that do not name the saga.
     private static async Task<(int Code, string Line)> RequestAsync(
-        ClusterAccess cluster, StoredSaga saga, SagaRequest request, string label, CancellationToken cancellation)
+        SagaReader reader, StoredSaga saga, SagaRequest request, string label, CancellationToken cancellation)
     {
-        var requests = new SagaRequests(cluster);
         request = request with { Call = saga.Open?.Call };
-        var (revision, problem) = await requests.WriteAsync(saga, request);
-        if (problem is not null)
+        if (await SagaRequests.WriteAsync(saga, request) is { } problem)
         {
             return (1, problem);
         }
 
-        var reader = new SagaReader(cluster.Connection);
-        var instances = await reader.ReadInstancesAsync(
-            new SagaKeys(cluster.Connection.Root, saga.Name), CancellationToken.None);
-        if (instances.Count == 0)
+        if (!await saga.Records.HasInstanceAsync(CancellationToken.None))
         {
             return (0, $"{label}No instance of the application is running. The request is stored, and the next "
                 + "instance carries it out.");
         }
 
-        if (!await requests.UntilDoneAsync(saga, revision, _patience, cancellation))
+        if (await new SagaRequests(reader).WaitUntilDoneAsync(saga, request, _patience, cancellation) is not { } now)
         {
             return (
                 cancellation.IsCancellationRequested ? SagaBatch.InterruptedCode : 0,
                 $"{label}The request is stored until {PlainText.Name(saga.Owner ?? "an instance")} carries it out.");
         }
 
-        var found = await reader.FindAsync(saga.Name, saga.Id, CancellationToken.None);
-        return ReportOf(found is [var now] ? now : saga, request);
+        return ReportOf(now, request);
     }
 
     private static (int Code, string Line) ReportOf(StoredSaga saga, SagaRequest request)
@@ -148,11 +142,12 @@ internal static class SagaActionCommand
         var verb = state is "succeeded" ? "has" : "is";
 
         // A saga that ends deletes a request that it has not seen. After a retry, that is what the operator wanted.
-        var isMissed = saga.Ended is not null && saga.Operator?.At != request.At && request.Action != SagaAction.Retry;
+        var isMissed = saga.Ended is { } ended && ended.Operator?.At != request.At
+            && request.Action != SagaAction.Retry;
         var why = request.Result is not null && string.Equals(saga.Open?.Call, request.Call, StringComparison.Ordinal)
             ? "has a result type that does not match --result"
             : "had continued before";
-        return isMissed || (saga.Operator is { Refused: true } last && last.At == request.At)
+        return isMissed || (saga.Record?.Operator is { Refused: true } last && last.At == request.At)
             ? (1, $"{saga.Path} {why}, so the request was refused. It {verb} {state}.")
             : (0, $"{saga.Path} {verb} {state}.");
     }

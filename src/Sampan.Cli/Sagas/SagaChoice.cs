@@ -9,12 +9,12 @@ internal static class SagaChoice
     private const string ShowAll = "`sampan sagas` shows all.";
 
     /// <summary>Returns the saga, or a sentence that says why it is not clear which one is meant.</summary>
-    /// <param name="connection">The cluster.</param>
+    /// <param name="reader">The cluster.</param>
     /// <param name="words">The ID, and the name before it if several sagas have the ID.</param>
     /// <param name="cancellation">Ends the wait.</param>
     /// <exception cref="EtcdException">The cluster refused the request or did not answer.</exception>
     public static async Task<(StoredSaga? Saga, string Problem)> FindAsync(
-        EtcdConnection connection, string[] words, CancellationToken cancellation)
+        SagaReader reader, string[] words, CancellationToken cancellation)
     {
         var (name, id) = (words.Length > 1 ? string.Join(' ', words[..^1]) : null, words[^1]);
         var typed = PlainText.Line(string.Join(' ', words));
@@ -27,7 +27,6 @@ internal static class SagaChoice
             return (null, $"There is no saga {typed}: {(keys.Count > 0 ? SagaKeys.NameRule : SagaKeys.IdRule)}.");
         }
 
-        var reader = new SagaReader(connection);
         var read = await Task.WhenAll(keys.Select(key => reader.FindAsync(name, key, cancellation)));
         var found = read.SelectMany(sagas => sagas)
             .Where(saga => IsTyped(saga.Id) || IsTyped(saga.FullId) || IsTyped(saga.UniqueId)).ToList();

@@ -40,11 +40,20 @@ internal static class SagaDetails
         }
 
         console.Write(table);
-        if (saga.Open is not { } open)
+        if (saga.Open is { } open)
         {
-            return;
+            console.Write(StepsOf(open));
         }
 
+        if (saga.Whole is { } whole)
+        {
+            await Running.WriteLineAsync(output, "Input:");
+            await Running.WriteLineAsync(output, PlainText.Lines(TextOf(whole.Input), InputLengthMax));
+        }
+    }
+
+    private static Spectre.Console.Table StepsOf(SagaRecord open)
+    {
         var steps = Printing.Table("step", "state", "undo");
         for (var i = 0; i < open.Steps.Count; i++)
         {
@@ -53,38 +62,36 @@ internal static class SagaDetails
             steps.AddTexts(PlainText.Name(step.Name), StoredSaga.StateOf(open, i), undo);
         }
 
-        console.Write(steps);
-        await Running.WriteLineAsync(output, "Input:");
-        await Running.WriteLineAsync(output, PlainText.Lines(TextOf(open.Input), InputLengthMax));
+        return steps;
     }
 
     private static IEnumerable<(string Name, string? Text)> Rows(StoredSaga saga, DateTimeOffset now)
     {
         yield return ("state", saga.State);
-        yield return ("tenant", Tenants.Tenant.Parse(saga.Open?.Tenant ?? saga.Ended?.Tenant)?.Name);
+        yield return ("tenant", saga.Tenant);
         yield return ("step", saga.Open?.Call);
-        yield return ("error", saga.Open?.Error);
-        yield return ("reason", saga.Open?.Reason ?? saga.Ended?.Reason);
-        yield return ("owner", saga.Open is { } open ? $"{saga.Owner ?? "(none)"}, session {open.Owner}" : null);
+        yield return ("error", saga.Error);
+        yield return ("reason", saga.Record?.Reason);
+        yield return ("owner", saga.Owner);
         yield return (
             saga.Open is null ? "ended" : "started",
             saga.At is { } at ? $"{Printing.Time(at.UtcTicks)}, {Amounts.Age(now - at)} ago" : null);
-        yield return ("UUID", saga.Open?.Uuid ?? saga.Ended?.Uuid);
-        yield return ("operator", TextOf(saga.Operator));
-        yield return ("requested", TextOf(saga.Request));
-        if (saga.Open is { WaitingFor: not null } waiting && waiting.Steps[waiting.Position].Wait is { } timeout)
+        yield return ("UUID", saga.Record?.Uuid);
+        yield return ("operator", TextOf(saga.Record?.Operator));
+        yield return ("requested", TextOf(saga.Record?.Request));
+        if (saga.Open is { WaitingFor: not null } waiting && waiting.Step.Wait is { } timeout)
         {
             var waited = now - (waiting.Since ?? waiting.At);
             yield return ("waited", $"{Amounts.Age(waited)} of {Amounts.Age(timeout)}");
         }
 
-        foreach (var (step, signal) in saga.Open?.Signals ?? saga.Ended?.Signals ?? [with(StringComparer.Ordinal)])
+        foreach (var (step, signal) in saga.Record?.Signals ?? [with(StringComparer.Ordinal)])
         {
             yield return ("signal", $"{step} by {signal.By ?? "the application"}, {Printing.Time(signal.At.UtcTicks)}"
                 + (signal.Refusal is { } reason ? $", refused: {reason}" : string.Empty));
         }
 
-        foreach (var (step, result) in saga.Open?.Results ?? saga.Ended?.Results ?? [with(StringComparer.Ordinal)])
+        foreach (var (step, result) in saga.Record?.Results ?? [with(StringComparer.Ordinal)])
         {
             yield return ("result", $"{step}: {result.GetRawText()}");
         }
@@ -100,7 +107,7 @@ internal static class SagaDetails
     {
         writer.WriteStartObject();
         SagasTable.Write(writer, saga);
-        writer.WriteString("uuid", saga.Open?.Uuid ?? saga.Ended?.Uuid);
+        writer.WriteString("uuid", saga.Record?.Uuid);
         writer.WriteStartArray("steps");
         for (var i = 0; i < (saga.Open?.Steps.Count ?? 0); i++)
         {
@@ -112,14 +119,14 @@ internal static class SagaDetails
 
         writer.WriteEndArray();
         writer.WriteStartObject("results");
-        foreach (var (step, result) in saga.Open?.Results ?? saga.Ended?.Results ?? [with(StringComparer.Ordinal)])
+        foreach (var (step, result) in saga.Record?.Results ?? [with(StringComparer.Ordinal)])
         {
             writer.WritePropertyName(step);
             result.WriteTo(writer);
         }
 
         writer.WriteEndObject();
-        if (saga.Open is { } record)
+        if (saga.Whole is { } record)
         {
             writer.WritePropertyName("input");
             record.Input.WriteTo(writer);

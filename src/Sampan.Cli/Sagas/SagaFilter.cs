@@ -63,14 +63,21 @@ internal sealed class SagaFilter
     /// <summary>Returns the selected sagas.</summary>
     /// <exception cref="EtcdException">The cluster refused the request or did not answer.</exception>
     public async Task<IReadOnlyList<StoredSaga>> ReadAsync(
-        ParseResult parsed, EtcdConnection connection, CancellationToken cancellation)
+        ParseResult parsed, SagaReader reader, CancellationToken cancellation)
     {
-        var (reader, state, step) = (new SagaReader(connection), parsed.GetValue(_state), parsed.GetValue(Step));
+        var (state, step) = (parsed.GetValue(_state), parsed.GetValue(Step));
         var names = parsed.GetValue(Name) is { } name
             ? [name]
             : await reader.ReadNamesAsync(cancellation);
-        var sagas = await Task.WhenAll(names.Select(one => reader.ReadAsync(one, cancellation)));
-        return [.. sagas.SelectMany(one => one).Where(IsSelected).OrderBy(saga => saga.Rank)];
+        var selection = state is Failing ? SagaSelection.Failing : SagaSelection.Open;
+        List<StoredSaga> sagas = [];
+        foreach (var one in names)
+        {
+            var all = reader.ListAsync(await reader.OpenAsync(one, cancellation), selection, cancellation);
+            sagas.AddRange(await all.Where(IsSelected).ToListAsync(cancellation));
+        }
+
+        return [.. StoredSaga.Sort(sagas)];
 
         bool IsSelected(StoredSaga saga) => saga.Open is { } open && SagaKeys.IsId(saga.Id)
             && (step is null || string.Equals(open.Call, step, StringComparison.Ordinal))

@@ -18,7 +18,7 @@ internal static class SagaSignalCommand
         };
         var refuse = SagaActionCommand.ReasonOption("--refuse", "Refuses the step for this reason.");
         var command = new Command("signal", "Sends the signal that a step waits for.") { typed, refuse };
-        command.SetAction((parsed, cancellation) => connection.RunAsync(parsed, async cluster =>
+        command.SetAction((parsed, cancellation) => connection.RunSagasAsync(parsed, async reader =>
         {
             var console = parsed.InvocationConfiguration;
             string[] words = [.. parsed.GetValue(before) ?? [], .. parsed.GetValue(typed) ?? []];
@@ -30,16 +30,16 @@ internal static class SagaSignalCommand
                 return await Running.FailAsync(console, mistake);
             }
 
-            var requests = new SagaRequests(cluster);
+            var requests = new SagaRequests(reader);
             var refusal = parsed.GetValue(refuse);
             if (parsed.GetValue(filter.Step) is { } step)
             {
-                var sagas = await filter.ReadAsync(parsed, cluster.Connection, cancellation);
+                var sagas = await filter.ReadAsync(parsed, reader, cancellation);
                 return await SagaBatch.RunAsync(
                     console, sagas, one => requests.SignalAsync(one, step, refusal), cancellation);
             }
 
-            var (saga, problem) = await SagaChoice.FindAsync(cluster.Connection, words[..^1], cancellation);
+            var (saga, problem) = await SagaChoice.FindAsync(reader, words[..^1], cancellation);
             var report = saga is null
                 ? (1, problem)
                 : await requests.SignalAsync(saga, words[^1], refusal);

@@ -11,6 +11,9 @@ internal static class SagasCommand
 {
     private const string Table = "table", Json = "json";
 
+    // For each name, the table selects its rows from this many open sagas, and as many with an alarm.
+    private const int TableSagasMax = 1000;
+
     /// <summary>Creates the command.</summary>
     public static Command Create()
     {
@@ -73,7 +76,7 @@ internal static class SagasCommand
         };
         format.AcceptOnlyFromAmong(Table, Json);
         command.Add(format);
-        command.SetAction((parsed, cancellation) => connection.RunAsync(parsed, async cluster =>
+        command.SetAction((parsed, cancellation) => connection.RunSagasAsync(parsed, async reader =>
         {
             var output = parsed.InvocationConfiguration.Output;
             var isJson = string.Equals(parsed.GetValue(format), Json, StringComparison.Ordinal);
@@ -83,36 +86,37 @@ internal static class SagasCommand
                 return await Running.FailAsync(parsed.InvocationConfiguration, mistake);
             }
 
-            var sagas = filter.IsUsed(parsed)
-                ? await filter.ReadAsync(parsed, cluster.Connection, cancellation)
-                : words.Length < 2
-                ? await ReadAsync(new SagaReader(cluster.Connection), words, cancellation)
-                : [];
+            var (sagas, omitted) = filter.IsUsed(parsed)
+                ? (await filter.ReadAsync(parsed, reader, cancellation), 0)
+                : await ReadAsync(reader, words, isJson ? int.MaxValue : TableSagasMax, cancellation);
             if (words.Length == 0 || sagas.Count > 0)
             {
-                await SagasTable.WriteAsync(output, sagas, cluster.Time.GetUtcNow(), isJson);
+                await SagasTable.WriteAsync(output, sagas, omitted, reader.Cluster.Time.GetUtcNow(), isJson);
                 return 0;
             }
 
-            var (saga, problem) = await SagaChoice.FindAsync(cluster.Connection, words, cancellation);
+            var (saga, problem) = await SagaChoice.FindAsync(reader, words, cancellation);
             if (saga is null)
             {
                 return await Running.FailAsync(parsed.InvocationConfiguration, problem);
             }
 
-            await SagaDetails.WriteAsync(output, saga, cluster.Time.GetUtcNow(), isJson);
+            await SagaDetails.WriteAsync(output, saga, reader.Cluster.Time.GetUtcNow(), isJson);
             return 0;
         }));
     }
 
-    // Returns all sagas, or those with a name.
-    private static async Task<IReadOnlyList<StoredSaga>> ReadAsync(
-        SagaReader reader, string[] words, CancellationToken cancellation)
+    // Returns all sagas, or those with a name, and how many open ones the limit has omitted.
+    private static async Task<(IReadOnlyList<StoredSaga> Sagas, long Omitted)> ReadAsync(
+        SagaReader reader, string[] words, int limit, CancellationToken cancellation)
     {
-        var names = words.Length == 0
-            ? await reader.ReadNamesAsync(cancellation)
-            : words.Where(SagaKeys.IsName);
-        var sagas = await Task.WhenAll(names.Select(one => reader.ReadAsync(one, cancellation)));
-        return [.. sagas.SelectMany(one => one).OrderBy(saga => saga.Rank)];
+        var names = words switch
+        {
+            [] => await reader.ReadNamesAsync(cancellation),
+            [var name] when SagaKeys.IsName(name) => [name],
+            _ => [],
+        };
+        var read = await Task.WhenAll(names.Select(one => reader.ReadAsync(one, limit, cancellation)));
+        return ([.. read.SelectMany(one => one.Sagas).OrderBy(saga => saga.Rank)], read.Sum(one => one.Omitted));
     }
 }

@@ -23,9 +23,9 @@ internal static class SagasTable
     // A narrow terminal omits the owner first. If that is not enough, the problems follow the table.
     private static readonly string[] _dispensable = ["owner", "problem"];
 
-    /// <summary>Writes the sagas as a table or as JSON.</summary>
+    /// <summary>Writes the sagas as a table or as JSON. The table mentions those that were omitted.</summary>
     public static async Task WriteAsync(
-        TextWriter output, IReadOnlyList<StoredSaga> sagas, DateTimeOffset now, bool isJson)
+        TextWriter output, IReadOnlyList<StoredSaga> sagas, long omitted, DateTimeOffset now, bool isJson)
     {
         if (isJson)
         {
@@ -58,7 +58,7 @@ internal static class SagasTable
             saga.State,
             saga.Open?.Call ?? string.Empty,
             PlainText.Line(saga.Problem, ProblemLengthMax),
-            saga.Open is null ? string.Empty : saga.Owner ?? "(none)",
+            saga.Owner ?? string.Empty,
             saga.At is { } at ? Amounts.Age(now - at) : string.Empty,
             saga.Tenant ?? string.Empty,
         }.Take(columns.Length).Select(PlainText.Name).ToArray()).ToList();
@@ -73,7 +73,7 @@ internal static class SagasTable
 
         if (sagas.Count > RowsMax)
         {
-            var more = string.Create(CultureInfo.InvariantCulture, $"{sagas.Count - RowsMax:N0} more");
+            var more = string.Create(CultureInfo.InvariantCulture, $"{sagas.Count + omitted - RowsMax:N0} more");
             await Running.WriteLineAsync(output, $"{more}. `sampan sagas -w json` shows all.");
         }
     }
@@ -98,13 +98,13 @@ internal static class SagasTable
         writer.WriteString("tenant", saga.Tenant);
         writer.WriteString("state", saga.State);
         writer.WriteString("step", saga.Open?.Call);
-        writer.WriteString("error", saga.Open?.Error);
-        writer.WriteString("reason", saga.Open?.Reason ?? saga.Ended?.Reason);
+        writer.WriteString("error", saga.Error);
+        writer.WriteString("reason", saga.Record?.Reason);
         writer.WriteString("owner", saga.Owner);
-        Write(writer, "started", saga.Open?.At);
-        Write(writer, "ended", saga.Ended?.At);
-        Write(writer, "operator", saga.Operator);
-        Write(writer, "request", saga.Request);
+        Write(writer, "started", saga.Whole?.At);
+        Write(writer, "ended", saga.Ended?.EndedAt);
+        Write(writer, "operator", saga.Record?.Operator);
+        Write(writer, "request", saga.Record?.Request);
     }
 
     private static void Write(Utf8JsonWriter writer, string name, DateTimeOffset? time)

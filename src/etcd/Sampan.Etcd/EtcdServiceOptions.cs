@@ -3,6 +3,7 @@ using Sampan.Etcd.Users;
 using Sampan.Grpc;
 using Sampan.Model;
 using Sampan.MultiRaft.Abstractions.Writes;
+using Sampan.Protocol.Etcd;
 
 namespace Sampan.Etcd;
 
@@ -46,6 +47,12 @@ internal sealed record EtcdServiceOptions
 
     /// <summary>Runs before authentication is enabled. Throws a <see cref="GrpcException"/> to refuse.</summary>
     public Func<CancellationToken, Task> GuardUsersAsync { get; init; } = _ => Task.CompletedTask;
+
+    /// <summary>
+    /// Returns what must run before a transaction that writes; null if nothing must. That can add conditions to the
+    /// transaction, or throw a <see cref="GrpcException"/>.
+    /// </summary>
+    public Func<TxnRequest, Func<CancellationToken, Task>?> FindTxnGuard { get; init; } = _ => null;
 
     /// <summary>The further groups that this store hosts, whose members follow those of etcd's group.</summary>
     public IReadOnlyList<GroupId> MoreGroups { get; init; } = [];

@@ -125,7 +125,7 @@ internal sealed class MemberRestore
 
         var messages = backup is null ? null : new SavedMessages(backup);
         var contents = messages?.Describe()
-            ?? ["The key-value store and the message queue begin empty: a snapshot contains neither."];
+            ?? RestoreNotes.OfSnapshot(state);
         string[] offsets = messages?.Topics.Length > 0 ? [RestoreNotes.OfOffsets(SkippedOffsets)] : [];
         Notes = [.. contents, .. offsets, .. RestoreNotes.Of(state, raisedBy), .. CompareMembers(backup)];
         var mark = Mark(state, messages);
@@ -238,13 +238,19 @@ internal sealed class MemberRestore
         }
     }
 
-    // Applications can set another root than the default. The keys of their open sagas tell which.
+    // Applications can set another root than the default. The keys of their sagas tell which.
     private static string[] FindOtherRestoredKeys(RestoredState state) =>
     [
-        .. state.FindKeys("/sagas/").Select(key => key.Split('/'))
-            .Where(parts => parts is ["", _, .., "sagas", _, "open", _])
-            .Select(parts => $"{string.Join('/', parts[..^4])}/restored").Except([RestoredKey], StringComparer.Ordinal),
+        .. state.FindKeys("/sagas/").Select(FindRootOfSagas).OfType<string>()
+            .Select(root => $"{root}/restored").Except([RestoredKey], StringComparer.Ordinal),
     ];
+
+    private static string? FindRootOfSagas(string key) => key.Split('/') switch
+    {
+        ["", _, .., "sagas", _, "open", _] parts => string.Join('/', parts[..^4]),
+        ["", _, .., "sagas", _, "moved"] parts => string.Join('/', parts[..^3]),
+        _ => null,
+    };
 
     private List<FirstGroup> Plan(BackupArchive backup, SavedMessages messages, InitialMember members, ulong raise)
     {

@@ -19,6 +19,17 @@ internal static class RestoreNotes
             $"Each partition skips {skipped} offsets. Tools that subtract offsets count them as messages."),
     };
 
+    /// <summary>Says what a snapshot of the etcd keys lacks.</summary>
+    public static IEnumerable<string> OfSnapshot(RestoredState state)
+    {
+        yield return "The key-value store and the message queue begin empty: a snapshot contains neither.";
+        if (state.FindKeys("/moved").Any(key => key.Split('/') is ["", .., "sagas", _, "moved"]))
+        {
+            yield return "All sagas and their IDs are lost, because they are in the key-value store. A file of "
+                + "`sampan backup` has them.";
+        }
+    }
+
     /// <summary>Returns one line for each subject.</summary>
     public static IEnumerable<string> Of(RestoredState state, long raisedBy)
     {

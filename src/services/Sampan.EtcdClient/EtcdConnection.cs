@@ -251,6 +251,24 @@ public sealed class EtcdConnection : IDisposable
         return KeysOf(response.Header.Revision, response.Kvs);
     }
 
+    /// <summary>Reads the first keys that have a prefix and follow a key, in their order.</summary>
+    internal async Task<List<EtcdKeyValue>> ReadPageAsync(
+        string prefix, string? after, int count, CancellationToken cancellation)
+    {
+        var range = EtcdRange.Prefix(prefix);
+        var first = after is null ? range.Begin : KeyNames.Encode($"{after}\0");
+        var request = new RangeRequest { Key = first, RangeEnd = range.End, Limit = count };
+        var response = await CallAsync(EtcdMethods.Range, request, Limits, cancellation).ConfigureAwait(false);
+        return [.. response.Kvs.Select(key => new EtcdKeyValue(key, Warnings))];
+    }
+
+    /// <summary>Counts keys.</summary>
+    internal async Task<long> CountAsync(EtcdRange range, CancellationToken cancellation)
+    {
+        var request = new RangeRequest { Key = range.Begin, RangeEnd = range.End, CountOnly = true };
+        return (await CallAsync(EtcdMethods.Range, request, Limits, cancellation).ConfigureAwait(false)).Count;
+    }
+
     /// <summary>Creates a lease that is not renewed. The keys that use it are deleted when it ends.</summary>
     internal async Task<long> GrantLeaseAsync(TimeSpan ttl, CancellationToken cancellation)
     {

@@ -54,6 +54,14 @@ public sealed class EtcdTransaction
         return this;
     }
 
+    /// <summary>Requires that a range has no key.</summary>
+    internal EtcdTransaction RequireNone(EtcdRange range)
+    {
+        Compare(range.Text, revision: 0);
+        Request.Compare[^1].RangeEnd = range.End;
+        return this;
+    }
+
     /// <summary>Writes a key, whatever it has. Add a comparison that makes this safe.</summary>
     internal EtcdTransaction Put(string key, string value) => Overwrite(key, value, lease: 0);
 

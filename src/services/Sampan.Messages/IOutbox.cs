@@ -26,19 +26,37 @@ public interface IOutbox
     Task<bool> CancelAsync(string topic, string name);
 
     /// <summary>
-    /// Starts a saga of this application, unless a saga with the ID exists. If that saga has another input, the alarm
-    /// <c>sagas.NAME.outbox</c> is raised.
+    /// Starts a saga of this application. If a saga with the ID is undone, the new one replaces it. Any other saga with
+    /// the ID stays, and if it has another input, the alarm <c>sagas.NAME.outbox</c> is raised.
     /// </summary>
     Task StartSagaAsync<T>(T input, string id);
 
     /// <summary>
-    /// Lets a saga continue after a step of <c>WaitFor</c>. The signal waits in the outbox until the saga exists. If
-    /// the saga does not accept it, the alarm <c>sagas.NAME.outbox</c> is raised.
+    /// Lets a saga continue after a step of <c>WaitFor</c>. If the transaction commits before the timeout, the signal
+    /// wins, even while the cluster is unavailable. It waits in the outbox until the saga exists. If the saga does not
+    /// accept it, the alarm <c>sagas.NAME.outbox</c> is raised.
     /// </summary>
     /// <typeparam name="T">The input of the saga.</typeparam>
     Task SignalSagaAsync<T>(string id, string step);
 
-    /// <summary>Like <see cref="SignalSagaAsync"/>, but the signal refuses the step, so the saga is undone.</summary>
+    /// <summary>The same for a step that waits for a value.</summary>
+    /// <typeparam name="T">The input of the saga.</typeparam>
+    /// <typeparam name="TValue">The value.</typeparam>
+    Task SignalSagaAsync<T, TValue>(string id, string step, TValue value);
+
+    /// <summary>
+    /// Sends a signal unless the timeout or another signal has already won in this database, and returns which it is.
+    /// The code can then refuse a late payment in the same transaction, and no alarm is raised.
+    /// </summary>
+    /// <typeparam name="T">The input of the saga.</typeparam>
+    Task<SignalOutcome> TrySignalSagaAsync<T>(string id, string step);
+
+    /// <summary>The same for a step that waits for a value.</summary>
+    /// <typeparam name="T">The input of the saga.</typeparam>
+    /// <typeparam name="TValue">The value.</typeparam>
+    Task<SignalOutcome> TrySignalSagaAsync<T, TValue>(string id, string step, TValue value);
+
+    /// <summary>Sends a signal that refuses the step, so the saga is undone.</summary>
     /// <typeparam name="T">The input of the saga.</typeparam>
     Task RefuseSagaAsync<T>(string id, string step, string reason);
 }

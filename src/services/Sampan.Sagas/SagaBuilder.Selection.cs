@@ -134,7 +134,7 @@ public sealed partial class SagaBuilder<T>
         var usual = new SagaBuilder<T>();
         return _steps.Count == 0 ? "has no steps"
             : _steps.Find(step => step.Record.Wait is not null || step.Record.Finally || step.FindItemLoss is not null)
-                is { } step ? $"has the step \"{step.Record.Name}\"; it cannot contain WaitFor, Finally or ForEach"
+                is { } step ? $"has the step \"{step.Record.Name}\"; it cannot contain a wait, Finally or ForEach"
             : (TimeLimit, CallLimit, KeepResults) != (usual.TimeLimit, usual.CallLimit, usual.KeepResults)
                 ? "sets a time; set it for the whole saga, or use WithCallLimit"
             : null;

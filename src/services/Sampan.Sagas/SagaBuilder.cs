@@ -36,17 +36,9 @@ public sealed partial class SagaBuilder<T>
     public TimeSpan? CallLimit { get; set; }
 
     /// <summary>
-    /// How long the cluster keeps the results. Until then, an ID cannot begin another saga. The default is one day
-    /// for a saga whose caller has chosen the ID, and one hour for the others.
+    /// How long the cluster keeps a finished saga. Until then, its ID cannot begin another one. The default is 30 days.
     /// </summary>
-    public TimeSpan KeepResults
-    {
-        get => ChosenKeepResults ?? TimeSpan.FromHours(1);
-        set => ChosenKeepResults = value;
-    }
-
-    /// <summary><see cref="KeepResults"/>, if the application has set it.</summary>
-    internal TimeSpan? ChosenKeepResults { get; private set; }
+    public TimeSpan KeepResults { get; set; } = Persistence.SagaStore.DefaultKeep;
 
     /// <summary>
     /// A step that posts the input as JSON. The answer 200 means that it is done, and 422 that it is refused.
@@ -100,16 +92,6 @@ public sealed partial class SagaBuilder<T>
     /// <typeparam name="TResult">The result.</typeparam>
     public SagaBuilder<T> Step<[DynamicallyAccessedMembers(Constructors)] TStep, TResult>(string name)
         where TStep : ISagaStep<T> => Step<TStep>(name).Returning<TResult>();
-
-    /// <summary>
-    /// A step that waits for <see cref="Saga{T}.SignalAsync"/>. After a refusal or the timeout, the saga is undone, so
-    /// all earlier steps need an undo.
-    /// </summary>
-    /// <param name="name">The name of the step and of its signal.</param>
-    /// <param name="timeout">How long it waits. All waits of a saga together can take 28 days.</param>
-    public SagaBuilder<T> WaitFor(string name, TimeSpan timeout) => Add(
-        new SagaStepRecord { Name = name, Check = true, Wait = timeout },
-        _ => throw new InvalidOperationException("A wait has no code."));
 
     /// <summary>
     /// The step at the end, which runs both after a success and after the undos. It posts a <see cref="SagaEnd{T}"/>,
@@ -179,7 +161,7 @@ public sealed partial class SagaBuilder<T>
             CheckTime(saga, nameof(CallLimit), callLimit, TimeSpan.FromSeconds(1), TimeSpan.FromDays(1));
         }
 
-        CheckTime(saga, nameof(KeepResults), KeepResults, TimeSpan.FromMinutes(1), TimeSpan.FromDays(90));
+        CheckTime(saga, nameof(KeepResults), KeepResults, TimeSpan.FromMinutes(1), TimeSpan.FromDays(3650));
         CheckSteps(saga);
         return new SagaDefinition(saga, _steps, TimeLimit, CallLimit, KeepResults);
     }
@@ -191,9 +173,8 @@ public sealed partial class SagaBuilder<T>
         foreach (var (index, step) in _steps.Index())
         {
             var name = $"the step \"{step.Record.Name}\"";
-            var mistake = step.Record.Wait is not null && index > pivot
-                ? $"must precede \"{_steps[pivot].Record.Name}\", which has no undo, because a timeout undoes the saga"
-                : step.Record.Finally && (index == 0 || index < _steps.Count - 1) ? "must follow all other steps"
+            var mistake = step.Record.Finally && (index == 0 || index < _steps.Count - 1)
+                ? "must follow all other steps"
                 : index < pivot && step.CallLimit > TimeLimit
                     ? $"has the call limit {step.CallLimit}; it must not exceed TimeLimit, which is {TimeLimit}"
                     : null;

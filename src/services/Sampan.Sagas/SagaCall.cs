@@ -23,6 +23,8 @@ public sealed class SagaCall
     /// <summary>The header with the tenant of a saga or a message.</summary>
     internal const string TenantHeaderName = Outbox.OutboxEntry.TenantHeader;
 
+    private const string KeepHeaderName = "sampan-keep";
+    private const string SinceHeaderName = "sampan-since";
     private const string Undo = "undo";
     private const string Final = "final";
 
@@ -65,6 +67,32 @@ public sealed class SagaCall
     public string Key => $"\"{Saga}/{Step}{(IsUndo ? $"/{Undo}" : IsFinal ? $"/{Final}" : string.Empty)}\"";
 
     /// <summary>
+    /// The headers with which a step in code passes this call on to a service: the key, the tenant, and what the inbox
+    /// needs for a saga that waits longer than four weeks.
+    /// </summary>
+    public IEnumerable<KeyValuePair<string, string>> Headers
+    {
+        get
+        {
+            yield return new(HeaderName, Key);
+            if (Tenant is { } tenant)
+            {
+                yield return new(TenantHeaderName, tenant.ToString());
+            }
+
+            if (Keep > TimeSpan.Zero)
+            {
+                yield return new(KeepHeaderName, Math.Ceiling(Keep.TotalDays).ToString(CultureInfo.InvariantCulture));
+            }
+
+            if (Since is { } since)
+            {
+                yield return new(SinceHeaderName, since.ToUnixTimeSeconds().ToString(CultureInfo.InvariantCulture));
+            }
+        }
+    }
+
+    /// <summary>
     /// The results of the steps that are done, for steps in code and for functions that create a body. An endpoint gets
     /// no results: it has only the body of its request.
     /// </summary>
@@ -75,6 +103,12 @@ public sealed class SagaCall
 
     /// <summary>The tenant of the saga, in the application that executes it.</summary>
     internal Tenants.Tenant? Tenant { get; set; }
+
+    /// <inheritdoc cref="InboxCall.Keep"/>
+    internal TimeSpan Keep { get; set; }
+
+    /// <inheritdoc cref="InboxCall.Since"/>
+    internal DateTimeOffset? Since { get; set; }
 
     /// <summary>The call as an inbox records it.</summary>
     internal InboxCall Inbox => LazyInitializer.EnsureInitialized(ref _inbox, Describe);
@@ -124,6 +158,16 @@ public sealed class SagaCall
         call.Origin = InboxCall.Origins.Remote;
         call.Json = LossWarnings.ForResults(request.RequestServices);
         call.Tenant = Tenants.Tenant.Parse(request.Request.Headers[TenantHeaderName]);
+        if (uint.TryParse(request.Request.Headers[KeepHeaderName], CultureInfo.InvariantCulture, out var days))
+        {
+            call.Keep = TimeSpan.FromDays(Math.Min(days, SagaJson.WaitMax.TotalDays));
+        }
+
+        if (uint.TryParse(request.Request.Headers[SinceHeaderName], CultureInfo.InvariantCulture, out var seconds))
+        {
+            call.Since = DateTimeOffset.FromUnixTimeSeconds(seconds);
+        }
+
         return call;
     }
 
@@ -172,7 +216,7 @@ public sealed class SagaCall
     private InboxCall Describe()
     {
         var step = IsFinal ? InboxCall.Kinds.RequiredStep : InboxCall.Kinds.Step;
-        return InboxCall.OfStep(IsUndo ? InboxCall.Kinds.Undo : step, Saga, Step, Origin);
+        return InboxCall.OfStep(IsUndo ? InboxCall.Kinds.Undo : step, Saga, Step, Origin, Keep, Since);
     }
 
     private string? FindMistake(CallKind kind)

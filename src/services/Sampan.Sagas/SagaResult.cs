@@ -16,7 +16,11 @@ public sealed record SagaResult(
     [JsonIgnore]
     public bool HasEnded => State is SagaState.Succeeded or SagaState.Undone;
 
-    /// <summary>The step whose signal the saga waits for; null if it does not wait.</summary>
+    /// <summary>The name of the tenant that has started the saga; null if there is none. JSON omits it.</summary>
+    [JsonIgnore]
+    public string? Tenant { get; internal init; }
+
+    /// <summary>The wait or the delay at which the saga is; null if it does not wait.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? WaitingFor { get; init; }
 

@@ -8,12 +8,19 @@ namespace Sampan;
 public sealed class SagaResults : IEquatable<SagaResults>
 {
     private readonly JsonSerializerOptions? _json;
+    private readonly IReadOnlyList<string> _timedOut;
 
-    private SagaResults(Dictionary<string, JsonElement> values, JsonSerializerOptions? json) =>
-        (Values, _json) = (values, json);
+    private SagaResults(
+        IReadOnlyDictionary<string, JsonElement> values, JsonSerializerOptions? json, IReadOnlyList<string> timedOut)
+    {
+        Values = values;
+        _json = json;
+        _timedOut = timedOut;
+    }
 
     /// <summary>No results.</summary>
-    internal static SagaResults None { get; } = new([with(StringComparer.Ordinal)], json: null);
+    internal static SagaResults None { get; } =
+        new(new Dictionary<string, JsonElement>(StringComparer.Ordinal), json: null, timedOut: []);
 
     /// <summary>The JSON of the results, by the names of their steps.</summary>
     internal IReadOnlyDictionary<string, JsonElement> Values { get; }
@@ -44,9 +51,17 @@ public sealed class SagaResults : IEquatable<SagaResults>
         return false;
     }
 
+    /// <summary>
+    /// Returns whether the saga has continued without the signal for a step of
+    /// <see cref="SagaBuilder{T}.ContinueOnTimeout"/>.
+    /// </summary>
+    public bool HasTimedOut(string step) => _timedOut.Contains(step, StringComparer.Ordinal);
+
     /// <inheritdoc/>
-    public bool Equals(SagaResults? other) => other is not null && Values.Count == other.Values.Count && Values.All(
-        one => other.Values.TryGetValue(one.Key, out var value) && JsonElement.DeepEquals(one.Value, value));
+    public bool Equals(SagaResults? other) => other is not null && Values.Count == other.Values.Count
+        && _timedOut.SequenceEqual(other._timedOut, StringComparer.Ordinal)
+        && Values.All(
+            one => other.Values.TryGetValue(one.Key, out var value) && JsonElement.DeepEquals(one.Value, value));
 
     /// <inheritdoc/>
     public override bool Equals(object? obj) => Equals(obj as SagaResults);
@@ -58,6 +73,7 @@ public sealed class SagaResults : IEquatable<SagaResults>
     public override string ToString() => string.Join(", ", Values.Keys);
 
     /// <summary>Returns the results in a record.</summary>
-    internal static SagaResults Of(Dictionary<string, JsonElement>? values, JsonSerializerOptions? json) =>
-        values is null ? None : new SagaResults(values, json);
+    internal static SagaResults Of(
+        Dictionary<string, JsonElement>? values, JsonSerializerOptions? json, IReadOnlyList<string>? timedOut = null) =>
+        values is null && timedOut is null ? None : new SagaResults(values ?? None.Values, json, timedOut ?? []);
 }

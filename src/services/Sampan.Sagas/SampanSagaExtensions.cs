@@ -10,6 +10,7 @@ using Microsoft.Extensions.Logging;
 using Sampan.Claims;
 using Sampan.Json;
 using Sampan.Orders;
+using Sampan.Persistence;
 using Sampan.Records;
 using Sampan.Requests;
 using Sampan.Running;
@@ -23,8 +24,8 @@ namespace Sampan;
 public static class SampanSagaExtensions
 {
     /// <summary>
-    /// Adds a saga: steps in several services, which all take effect or are undone. All instances of the program
-    /// execute its sagas, and take over those of an instance that ends.
+    /// Adds a saga: steps in several services, which all take effect or are undone. The cluster stores them, and all
+    /// instances of the application execute them.
     /// </summary>
     /// <example>
     /// <code>
@@ -74,11 +75,12 @@ public static class SampanSagaExtensions
             StepClients.Add(services, client);
         }
 
-        services.AddSingleton(definition);
+        services.AddSingleton(definition).AddKeyedSingleton(name, definition);
         services.Configure<DeclaredNames>(names => names.All.Add(new DeclaredName(DeclaredName.Saga, name)));
         services.AddSingleton(provider => CreateOrders(definition, builder, provider));
         services.AddSingleton(provider => Create(definition, builder, provider));
         services.AddKeyedSingleton(name, (provider, _) => provider.GetRequiredService<Saga<T>>().Runner);
+        services.AddSingleton(provider => provider.GetRequiredService<Saga<T>>().Host);
         return services.AddSingleton<IHostedService>(provider => provider.GetRequiredService<Saga<T>>().Host);
     }
 
@@ -115,46 +117,46 @@ public static class SampanSagaExtensions
     /// <summary>Adds what all sagas of a program share.</summary>
     internal static void AddSagaClient(IServiceCollection services)
     {
-        if (services.Any(service => service.ServiceType == typeof(SagaMetrics)))
+        if (services.Any(service => service.ServiceType == typeof(SagaConnection)))
         {
             return;
         }
 
+        services.AddSingleton(provider => new SagaConnection(ClusterOf(provider)));
+        services.TryAddSingleton(
+            provider => SagaEnvironment.Of(ClusterOf(provider), provider.GetRequiredService<SagaConnection>().Storage));
+
         // The owner of a saga limits each call.
-        services.AddSingleton(provider => new SagaMetrics(ClusterOf(provider).Connection.Meter))
+        services
             .AddHttpClient(HttpCall.ClientName, client => client.Timeout = Timeout.InfiniteTimeSpan)
             .ConfigurePrimaryHttpMessageHandler((handler, _) => StepClients.FollowNoRedirects(handler))
             .AddHttpMessageHandler(() => new SendTracker());
     }
 
     /// <summary>Creates what executes the sagas with one name.</summary>
-    internal static (SagaContext Context, SagaHost Host) CreateHost(
-        string name,
-        Func<EtcdConnection, ISagaCalls> createCalls,
-        TimeSpan timeLimit,
-        TimeSpan keepResults,
-        IServiceProvider provider,
-        TimeSpan? keepChosenIds = null)
+    internal static SagaHost CreateHost(
+        string name, ISagaCalls calls, TimeSpan timeLimit, TimeSpan keepResults, IServiceProvider provider)
     {
-        var shared = ClusterOf(provider);
-        var connection = shared.Connection;
-        var metrics = provider.GetRequiredService<SagaMetrics>();
-        var context = new SagaContext(
-            new SagaKeys(connection.Root, name),
-            new ConnectedCluster(connection),
-            createCalls(connection),
-            timeLimit,
-            keepResults,
-            connection.Time,
-            provider.GetRequiredService<ILoggerFactory>().CreateLogger("Sampan.Sagas"),
-            metrics)
+        var environment = provider.GetRequiredService<SagaEnvironment>();
+        var logger = provider.GetRequiredService<ILoggerFactory>().CreateLogger("Sampan.Sagas");
+        var hasDatabase = provider.GetServices<TransactionalDatabase>().Any();
+        var store = new SagaStore(new(environment.Root, name), environment.Storage, environment.Warnings)
         {
-            KeepChosenIds = keepChosenIds,
+            Keep = keepResults,
         };
-        var host = new SagaHost(context, shared);
-        metrics.Add(name, host);
-        return (context, host);
+        var host = new SagaHost(new SagaContext(name, environment, calls, keepResults, logger)
+        {
+            TimeLimit = timeLimit,
+            Waits = hasDatabase && provider.GetService<SagaOutbox>() is not null ? new WaitRows(provider, store) : null,
+        });
+        environment.Metrics?.Add(name, host);
+        return host;
     }
+
+    /// <summary>Returns how a value is written that must not lose the properties of a derived type.</summary>
+    internal static JsonTypeInfo<T> WholeTypeOf<T>(string subject, IServiceProvider provider) => ResultType.JsonOf<T>(
+        DerivedValues.Watch(TypeOf<T>(provider).Options, DerivedValues.FindLostProperty, (input, loss) =>
+            throw new ArgumentException($"{subject} would lack {loss}", nameof(input))));
 
     /// <summary>How the program writes the input as JSON: as its endpoints do.</summary>
     internal static JsonTypeInfo<T> TypeOf<T>(IServiceProvider provider) =>
@@ -167,45 +169,35 @@ public static class SampanSagaExtensions
         return Tenant.Parse(http.Request.Headers[SagaCall.TenantHeaderName]) is { } own ? tenants.Restore(own) : null;
     }
 
-    private static EtcdSharedSession ClusterOf(IServiceProvider provider) =>
-        provider.GetService<EtcdSharedSession>() ?? throw new InvalidOperationException(
+    private static EtcdConnection ClusterOf(IServiceProvider provider) =>
+        provider.GetService<EtcdSharedSession>()?.Connection ?? throw new InvalidOperationException(
             "Sagas need the connection to a cluster: call AddSampanServices or AddEtcdClient too.");
 
-    private static JsonTypeInfo<T> InputTypeOf<T>(string saga, IServiceProvider provider) => ResultType.JsonOf<T>(
-        DerivedValues.Watch(TypeOf<T>(provider).Options, DerivedValues.FindLostProperty, (input, loss) =>
-            throw new ArgumentException($"The input of the saga \"{saga}\" would lack {loss}", nameof(input))));
-
     private static SagaOrders<T> CreateOrders<T>(
-        SagaDefinition definition, SagaBuilder<T> builder, IServiceProvider provider) => new(
-        definition,
-        new SagaInput<T>(definition.Name, InputTypeOf<T>(definition.Name, provider), definition.HasCode),
-        builder.CreateSelection(provider),
-        provider.GetRequiredService<CurrentTenant>(),
-        TransactionServices.TimeOf(provider));
+        SagaDefinition definition, SagaBuilder<T> builder, IServiceProvider provider)
+    {
+        var json = WholeTypeOf<T>($"The input of the saga \"{definition.Name}\"", provider);
+        return new(
+            definition, new(definition.Name, json, definition.HasCode), builder.CreateSelection(provider), provider);
+    }
 
     private static Saga<T> Create<T>(SagaDefinition definition, SagaBuilder<T> builder, IServiceProvider provider)
     {
         var orders = provider.GetRequiredService<SagaOrders<T>>();
         var input = orders.Input;
-        var json = input.Type;
-        var tenants = provider.GetRequiredService<CurrentTenant>();
-        var (context, host) = CreateHost(
-            definition.Name,
-            connection => new StepCalls(definition, provider, connection.Activities, connection.Time)
-            {
-                FindLoss = input.FindLoss,
-                FindAdded = record => builder.FindAddedSteps(record, json),
-                Tenants = tenants,
-            },
-            definition.TimeLimit,
-            definition.KeepResults,
-            provider,
-            builder.ChosenKeepResults is null ? TimeSpan.FromDays(1) : null);
+        var environment = provider.GetRequiredService<SagaEnvironment>();
+        var calls = new StepCalls(definition, provider, environment.Activities, environment.Time)
+        {
+            FindLoss = input.FindLoss,
+            FindAdded = record => builder.FindAddedSteps(record, input.Type),
+            Tenants = provider.GetRequiredService<CurrentTenant>(),
+        };
         if (definition.HasCode)
         {
-            LossWarnings.RequireReadable($"the input of the saga {definition.Name}", json);
+            LossWarnings.RequireReadable($"the input of the saga {definition.Name}", input.Type);
         }
 
-        return new Saga<T>(context, host, orders, provider);
+        var host = CreateHost(definition.Name, calls, definition.TimeLimit, definition.KeepResults, provider);
+        return new Saga<T>(host, orders, provider);
     }
 }

@@ -6,27 +6,21 @@ namespace Sampan.Simulation;
 /// </summary>
 internal enum RareSituation
 {
-    /// <summary>A start of a running instance was executed after the result of its saga had expired.</summary>
-    LateSagaStart = 0,
-
     /// <summary>A snapshot named a damaged file of the queue.</summary>
-    DamagedQueueSnapshot = 1,
+    DamagedQueueSnapshot = 0,
 
     /// <summary>The disk failed while a state machine installed a snapshot.</summary>
-    UnreadableSnapshot = 2,
+    UnreadableSnapshot = 1,
 
     /// <summary>A replica of a region was so far behind that the recovery needed more time.</summary>
-    LongBacklog = 3,
+    LongBacklog = 2,
 
     /// <summary>A delayed command opened a move after all agents had stopped.</summary>
-    LateMove = 4,
+    LateMove = 3,
 
     /// <summary>A running replica repaired a file of the queue.</summary>
-    RepairedQueueFile = 5,
-
-    /// <summary>A backup was restored in which a saga was running that had been undone since.</summary>
-    RestoredUndoneSaga = 6,
+    RepairedQueueFile = 4,
 
     /// <summary>A compaction has removed a key together with its tombstone.</summary>
-    RemovedTombstone = 7,
+    RemovedTombstone = 5,
 }

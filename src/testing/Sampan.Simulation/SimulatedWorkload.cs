@@ -25,9 +25,9 @@ public enum SimulatedWorkload
     Leases = 3,
 
     /// <summary>
-    /// The registers beside etcd's state machine, whose clients execute sagas with services that fail, and send alarms.
+    /// The registers beside etcd's state machine, whose clients raise alarms, which the leaders send.
     /// </summary>
-    Sagas = 4,
+    Alarms = 4,
 
     /// <summary>
     /// The registers beside regions of a key-value store, whose clients write while its keys move between the groups.

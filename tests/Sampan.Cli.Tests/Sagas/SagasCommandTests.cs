@@ -15,12 +15,10 @@ public sealed class SagasCommandTests(SharedClusters clusters)
 {
     private string _endpoint = string.Empty;
 
-    [Theory]
-    [OnServer(ServerKind.Sampan)]
-    [OnServer(ServerKind.Etcd)]
-    public async Task Sagas_are_shown_resolved_and_undone(ServerKind kind)
+    [Fact]
+    public async Task Sagas_are_shown_resolved_and_undone()
     {
-        var cluster = await clusters.GetAsync(kind);
+        var cluster = await clusters.GetAsync(ServerKind.Sampan);
         _endpoint = cluster.Addresses[0].Authority;
         Assert.Equal("There is no saga.\n", await RunAsync());
         Assert.Equal("[]\n", await RunAsync("-w", "json"));
@@ -28,15 +26,14 @@ public sealed class SagasCommandTests(SharedClusters clusters)
         {
             await program.Saga.StartAsync(new("bob"), "4711");
             await program.Saga.StartAsync(new("eve"), "4712");
-            Assert.Matches(
-                $"│ transfer +│ 4711 +│ running +│ withdraw +│ +│ {Environment.MachineName} +│ [0-9]+ s +│\n",
-                await RunAsync());
+            Assert.Matches("│ transfer +│ 4711 +│ running +│ withdraw +│", await RunAsync());
             Assert.Equal(
                 "transfer 4711 is running, and calls deposit.\n",
                 await RunAsync("resolve", "4711", "--reason", "paid in cash"));
             Assert.Equal(
                 "transfer 4712 is undoing, and calls withdraw.undo.\n", await RunAsync("transfer", "undo", "4712"));
             var details = await RunAsync("4711");
+            Assert.Matches($"│ owner +│ {Environment.MachineName} +│\n", details);
             Assert.Matches($"│ operator +│ resolve withdraw by {Environment.UserName}, .*: paid in cash +│\n", details);
             Assert.Matches("│ withdraw +│ done +│ yes +│\n│ deposit +│ may have run +│ no +│\n", details);
             Assert.EndsWith("Input:\n{\n  \"to\": \"bob\"\n}\n", details, StringComparison.Ordinal);
@@ -120,12 +117,8 @@ public sealed class SagasCommandTests(SharedClusters clusters)
         var cluster = await clusters.GetAsync(ServerKind.Sampan);
         _endpoint = cluster.Addresses[0].Authority;
         await using var program = await TransferProgram.StartAsync(cluster, root: "/refused");
-        await cluster.PutAsync("/refused/sagas/transfer/requests/1", "not a request");
         await program.Saga.StartAsync(new("bob"), "1");
-        var resolved = await CommandRun.OfAsync(
-            ["sagas", "resolve", "1", "--reason", "paid in cash", "--root", "/refused", "--endpoints", _endpoint]);
-        Assert.Equal(0, resolved.Code);
-        Assert.Contains("the key /refused/sagas/transfer/requests/1 is", resolved.Error, StringComparison.Ordinal);
+        await RunAsync("resolve", "1", "--reason", "paid in cash", "--root", "/refused");
         Assert.EndsWith(
             "If deposit has no effect, use `sampan sagas refuse`.\n",
             await FailAsync("undo", "1", "--root", "/refused"),

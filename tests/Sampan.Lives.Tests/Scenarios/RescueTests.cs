@@ -1,8 +1,10 @@
+using Google.Protobuf;
 using Sampan.Lives.Tests.Machines;
 using Sampan.Lives.Tests.Members;
 using Sampan.Model;
 using Sampan.Placement;
 using Sampan.Placement.Commands;
+using Sampan.Protocol.Etcd;
 
 namespace Sampan.Lives.Tests.Scenarios;
 
@@ -55,6 +57,8 @@ public sealed class RescueTests(Simulator simulator)
         var voters = cluster.Members.FindAll(member => member.StatusOf(region) is not null);
         var (survivor, lost) = (voters[0], voters[1..]);
         cluster.Lead(lost[0], region);
+        var moved = new PutRequest { Key = ByteString.CopyFromUtf8("/shop/sagas/pay/moved") };
+        cluster.Do("sagas", member => member.EtcdAsync<PutResponse>(moved));
         cluster.Do("put", async member => await member.Keys.PutAsync("last", "1"));
         world.Pass(TimeSpan.FromSeconds(0.2));
 
@@ -71,6 +75,10 @@ public sealed class RescueTests(Simulator simulator)
         admin.Rescue();
 
         cluster.Do("get", async member => Assert.NotNull(await member.Keys.GetAsync("last")));
+
+        // The sagas among the rescued keys wait for an operator.
+        var mark = new RangeRequest { Key = ByteString.CopyFromUtf8("/shop/restored") };
+        cluster.Do("mark", async member => Assert.Single((await member.EtcdAsync<RangeResponse>(mark)).Kvs));
     });
 
     private static async Task PauseAsync(Clients member, DateTimeOffset? until) =>

@@ -280,7 +280,10 @@ internal static class ProjectTable
         new(
             "Sagas",
             ProjectKind.Async,
-            ["Alarms", "Base", "Commands", "EtcdClient", "KeyValues", "MultiRaft.Abstractions", "Transactions"],
+            [
+                "Alarms", "Base", "Client", "Commands", "EtcdClient", "KeyValues", "MultiRaft.Abstractions",
+                "Regions.Machine", "Transactions",
+            ],
             FirstEventId: 20000)
         {
             Namespace = Embedded,
@@ -342,7 +345,7 @@ internal static class ProjectTable
                 "Store", "Transport", "Etcd", "Etcd.Machine", "Etcd.Runtime", "Grpc", "Protocol", "Engine", "Io",
                 "Raft", "MultiRaft", "Storage", "MultiRaft.Abstractions", "Model", "Base", "Discovery.Server", "Mvcc",
                 "Commands", "Embedding", "Alarms", "KeyValues", "Placement", "Regions", "Answers", "Wire",
-                "Queue.Catalog", "Queue.Machine", "Queue", "Operations", "EtcdClient",
+                "Queue.Catalog", "Queue.Machine", "Queue", "Operations", "EtcdClient", "Sagas",
             ],
             FirstEventId: 8000)
         {
@@ -361,8 +364,8 @@ internal static class ProjectTable
             [
                 "Store", "Testing", "Linearizability", "Etcd.Machine", "Etcd.Runtime", "Base", "Model", "Io", "Raft",
                 "Commands", "MultiRaft.Abstractions", "MultiRaft", "Storage", "Engine", "Mvcc", "Protocol", "Alarms",
-                "EtcdClient", "KeyValues", "Placement", "Regions", "Regions.Machine", "Sagas",
-                "Queue.Catalog", "Queue.Machine", "Simulation",
+                "EtcdClient", "KeyValues", "Placement", "Regions", "Regions.Machine", "Queue.Catalog", "Queue.Machine",
+                "Simulation",
             ]) { Namespace = "Sampan.Simulation" },
         new(
             "ClusterTesting",

@@ -36,7 +36,7 @@ public sealed class HoldTests : IDisposable
         byte[] aboutAnother = [(byte)Question.FeaturesOfAnother, .. StoreQuestions.Encode(7)];
         byte[] aboutItself = [(byte)Question.Features];
 
-        Assert.Equal(Settled, Encoding.UTF8.GetString(await questions.AnswerAsync(aboutItself)));
+        Assert.Equal($"{Settled},saga-fence", Encoding.UTF8.GetString(await questions.AnswerAsync(aboutItself)));
         Assert.Equal(Settled, Encoding.UTF8.GetString(await questions.AnswerAsync(aboutAnother)));
         var lines = (await RunAsync(member, "hold")).Split('\n', StringSplitOptions.RemoveEmptyEntries);
         Assert.Equal(Settled.Split(',').Select(name => $"{name}: allowed"), lines.Skip(1));

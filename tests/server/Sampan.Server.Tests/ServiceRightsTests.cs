@@ -109,6 +109,18 @@ public sealed class ServiceRightsTests
         Assert.Equal(name.Name is "pay" ? [] : all, earlier);
     }
 
+    [Fact]
+    public void Each_role_that_has_a_saga_of_version_0_4_gets_its_records()
+    {
+        var role = RoleOf(_plain).With(Allow("/sampan/sagas/salary/"));
+        var other = new AuthRole("other", [Allow("/sampan/kv//sampan/sagas/salary/")]);
+
+        var granted = ClaimRules.Grant(
+            ClaimOf(new(DeclaredName.Saga, "salary")), [role, other], ["/sampan/sagas/salary/"], isEnabled: true);
+
+        Assert.Equal([Allow("/sampan/kv//sampan/sagas/salary/")], granted);
+    }
+
     [Theory]
     [InlineData("/sampan/locks/invoices/", true)]
     [InlineData("/sampan/locks/invoices:", false)]

@@ -1,6 +1,4 @@
-using System.Net.Http.Json;
 using System.Text;
-using System.Text.Json.Nodes;
 using Microsoft.Extensions.DependencyInjection;
 using Sampan.TestSupport;
 using static Sampan.Messages.Tests.MessageApp;
@@ -53,28 +51,19 @@ public sealed class CheckTests(SharedQueue queue) : IClassFixture<SharedQueue>
     }
 
     [Fact]
-    public async Task A_saga_refuses_a_partial_input_and_remembers_a_chosen_ID_for_a_day()
+    public async Task A_saga_refuses_a_partial_input_and_remembers_an_ID_for_30_days()
     {
         await using var app = await StartAsync(
             queue, one => one.AddMessageSender().AddSaga<Change>(_name, saga => saga.Send(_name)));
-        var (saga, cluster) =
-            (app.Services.GetRequiredService<Saga<Change>>(), app.Services.GetRequiredService<EtcdConnection>());
+        var saga = app.Services.GetRequiredService<Saga<Change>>();
 
         await Assert.ThrowsAsync<ArgumentException>(() => saga.StartAsync(new Refund("ann", 1)));
-        Assert.InRange(await HoursOfAsync(await saga.RunAsync(new("ann"), "17")), 24, 48);
-        Assert.InRange(await HoursOfAsync(await saga.RunAsync(new("ann"))), 1, 2);
+        await saga.RunAsync(new("ann"), "17");
 
-        async Task<long> HoursOfAsync(SagaResult result)
-        {
-            var key = $"/sampan/sagas/{_name}/ended/{result.Id}";
-            var stored = await Poll.UntilAsync(
-                () => cluster.ReadAsync(EtcdRange.Key(key), default), found => found.All.Count > 0);
-            using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false });
-            using var answer = await http.PostAsJsonAsync(
-                new Uri(cluster.Addresses[0], "/v3/lease/timetolive"),
-                new JsonObject { ["ID"] = stored.Find(key)?.Lease });
-            return (await answer.Content.ReadFromJsonAsync<Lease>())?.GrantedTtl / 3600 ?? 0;
-        }
+        var store = saga.Host.Context.Store;
+        var stored = await store.Storage.ReadAsync(store.Keys.RecordOf("17"), default);
+        var ended = (await store.ReadAsync("17", default)).Record?.EndedAt;
+        Assert.Equal(30, (stored?.ExpiresAt - ended)?.Days);
     }
 
     [Fact]
@@ -98,8 +87,6 @@ public sealed class CheckTests(SharedQueue queue) : IClassFixture<SharedQueue>
     private record Change(string Customer);
 
     private sealed record Refund(string Customer, int Number) : Change(Customer);
-
-    private sealed record Lease(long GrantedTtl);
 
     private readonly struct Money(long amount)
     {

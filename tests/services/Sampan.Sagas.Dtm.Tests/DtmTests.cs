@@ -8,6 +8,7 @@ using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
 using Sampan.Sagas.Tests.Fixture;
 using Sampan.TestClusters;
+using Sampan.TestSupport;
 
 namespace Sampan.Sagas.Dtm.Tests;
 
@@ -144,14 +145,6 @@ public sealed class DtmTests(SharedClusters clusters) : IAsyncLifetime, IDisposa
     }
 
     [Fact]
-    public async Task A_wrong_decision_in_the_cluster_is_replaced()
-    {
-        await (await clusters.GetAsync(ServerKind.Sampan)).PutAsync($"/sampan/sagas/dtm/decisions/{_id}", "[");
-        await AssertAsync(HttpStatusCode.OK, "SUCCESS", "submit", Transaction("msg", "pay"));
-        Assert.Single(_calls);
-    }
-
-    [Fact]
     public async Task An_unknown_outcome_is_not_a_failure()
     {
         await using var server = await WebProgram.StartAsync(
@@ -199,17 +192,7 @@ public sealed class DtmTests(SharedClusters clusters) : IAsyncLifetime, IDisposa
         return changed.ToJsonString();
     }
 
-    private async Task<string?> UntilEndedAsync()
-    {
-        using var connection = (await clusters.GetAsync(ServerKind.Sampan)).Connect();
-        await using var result = new KeyRangeCache(connection, EtcdRange.Key($"/sampan/sagas/dtm/ended/{_id}"));
-        while ((await result.ReadNextAsync(default)).Keys.All.Count == 0)
-        {
-            // The transaction is still open.
-        }
-
-        return await StatusAsync();
-    }
+    private Task<string?> UntilEndedAsync() => Poll.UntilAsync(StatusAsync, status => status is "succeed" or "failed");
 
     private string Transaction(string type, params string[] steps) => Transaction(type, custom: null, steps);
 

@@ -1,10 +1,11 @@
 using Microsoft.Extensions.DependencyInjection;
 using Sampan.Sagas.Tests.Fixture;
 using Sampan.TestClusters;
+using Sampan.TestSupport;
 
 namespace Sampan.Sagas.Tests;
 
-/// <summary>A restore can be over before the sessions of the running instances expire.</summary>
+/// <summary>A restore can be over before the running instances notice it.</summary>
 [Trait("Level", "Slow")]
 public sealed class QuickRestoreTests(SharedClusters clusters) : IClassFixture<SharedClusters>
 {
@@ -22,23 +23,15 @@ public sealed class QuickRestoreTests(SharedClusters clusters) : IClassFixture<S
         var keys = program.Services.GetRequiredService<EtcdConnection>();
         var saga = program.Services.GetRequiredService<Saga<int>>();
         await saga.RunAsync(30, "before");
-        var record = (await keys.ReadAsync(EtcdRange.Prefix($"{root}/sagas/pay/open/"), default)).All.Values.Single();
         await keys.WriteAsync(new EtcdTransaction().Put($"{root}/restored", "today"), default);
 
-        // An instance that has not noticed the restore starts a saga. After a restore, the instances are read again.
-        await keys.WriteAsync(new EtcdTransaction().Put($"{root}/sagas/pay/open/after", record.Text), default);
-        await keys.WriteAsync(new EtcdTransaction().Put($"{root}/sagas/pay/instances/other", "other"), default);
-
-        using var limit = new CancellationTokenSource(TimeSpan.FromMinutes(2), TimeProvider.System);
-        await using var all = new KeyRangeCache(keys, EtcdRange.Prefix($"{root}/"));
+        await saga.SignalAsync("before", "approval");
+        await Poll.UntilContainsAsync(
+            "restored from a backup", async () => $"{(await saga.FindAsync("before"))?.Reason}");
+        await saga.RunAsync(30, "after");
         await saga.SignalAsync("after", "approval");
-        EtcdKeys found;
-        do
-        {
-            found = (await all.ReadNextAsync(limit.Token)).Keys;
-            Assert.Null(found.Find($"{root}/alarms/sagas.pay.restored/after"));
-        }
-        while (found.Find($"{root}/alarms/sagas.pay.restored/before") is null
-            || found.Find($"{root}/sagas/pay/ended/after") is null);
+
+        Assert.Equal(SagaState.Succeeded, (await saga.WaitAsync("after"))?.State);
+        Assert.Equal(SagaState.Running, (await saga.FindAsync("before"))?.State);
     }
 }

@@ -2,23 +2,20 @@ using System.Diagnostics;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
-using Sampan.Protocol.Etcd;
 using Sampan.Sagas.Tests.Fixture;
 using Sampan.TestClusters;
 
 namespace Sampan.Sagas.Tests;
 
-/// <summary>Tests sagas as programs use them, with HTTP services and a cluster of Sampan or etcd.</summary>
+/// <summary>Tests sagas as programs use them, with HTTP services and a cluster.</summary>
 [Trait("Level", "Slow")]
 public sealed class SagaTests(SharedClusters clusters) : IClassFixture<SharedClusters>
 {
-    [Theory]
-    [OnServer(ServerKind.Sampan)]
-    [OnServer(ServerKind.Etcd)]
-    public async Task A_transfer_takes_effect_once_or_not_at_all(ServerKind kind)
+    [Fact]
+    public async Task A_transfer_takes_effect_once_or_not_at_all()
     {
         await using var bank = await BankProgram.StartAsync();
-        await using var program = await StartAsync(kind, bank, "transfer");
+        await using var program = await StartAsync(bank, "transfer");
         var saga = program.Services.GetRequiredService<Saga<Transfer>>();
 
         var done = await saga.RunAsync(new Transfer("ann", "bob", 30), "order-1");
@@ -37,14 +34,12 @@ public sealed class SagaTests(SharedClusters clusters) : IClassFixture<SharedClu
         Assert.Equal((70, 130), (bank["ann"], bank["bob"]));
     }
 
-    [Theory]
-    [OnServer(ServerKind.Sampan)]
-    [OnServer(ServerKind.Etcd)]
-    public async Task When_an_instance_stops_another_one_continues(ServerKind kind)
+    [Fact]
+    public async Task When_an_instance_stops_another_one_continues()
     {
         await using var bank = await BankProgram.StartAsync();
-        await using var other = await StartAsync(kind, bank, "moved");
-        var program = await StartAsync(kind, bank, "moved");
+        await using var other = await StartAsync(bank, "moved");
+        var program = await StartAsync(bank, "moved");
         bank.IsBusy = true;
         await program.Services.GetRequiredService<Saga<Transfer>>().StartAsync(new Transfer("ann", "bob", 30), "1");
         await bank.Called;
@@ -56,67 +51,20 @@ public sealed class SagaTests(SharedClusters clusters) : IClassFixture<SharedClu
         Assert.Equal((70, 130), (bank["ann"], bank["bob"]));
     }
 
-    // Delayed copies of the requests that opened a session can delete its key and write it again.
     [Fact]
-    public async Task An_instance_opens_another_session_when_its_key_was_written_again()
+    public async Task Services_get_the_trace_of_the_request_also_without_a_receiver_of_spans()
     {
         await using var bank = await BankProgram.StartAsync();
-        await using var program = await StartAsync(ServerKind.Sampan, bank, "rewritten");
-        var saga = program.Services.GetRequiredService<Saga<Transfer>>();
-        var key = $"/sampan/sagas/rewritten/instances/{(await saga.Host.SessionAsync(default)).Id}";
-        var cluster = await clusters.GetAsync(ServerKind.Sampan);
-        await cluster.PutAsync(key, "again");
-
-        using var connection = cluster.Connect();
-        using var hang = new CancellationTokenSource(TimeSpan.FromMinutes(3), TimeProvider.System);
-        await using var cache = new KeyRangeCache(connection, EtcdRange.Key(key));
-        while ((await cache.ReadNextAsync(hang.Token)).Keys.Find(key) is not null)
-        {
-            // The instance deletes the key when it closes the session.
-        }
-
-        Assert.Equal(SagaState.Succeeded, (await saga.RunAsync(new Transfer("ann", "bob", 30))).State);
-    }
-
-    [Fact]
-    public async Task An_instance_gives_up_its_session_when_the_cluster_begins_to_require_a_user()
-    {
-        await using var cluster = await Cluster.StartAsync(ServerKind.Sampan);
-        await using var bank = await BankProgram.StartAsync();
-        await using var program = await WebProgram.StartAsync(builder => builder.Services
-            .AddEtcdClient(cluster.Addresses[0].ToString())
-            .AddSaga<Transfer>("transfer", saga => saga
-                .Post("withdraw", $"{bank.Address}/withdraw", undo: $"{bank.Address}/refund")
-                .Post("deposit", $"{bank.Address}/deposit")));
-        bank.IsBusy = true;
-        await program.Services.GetRequiredService<Saga<Transfer>>().StartAsync(new Transfer("ann", "bob", 30), "1");
-        var session = await program.Services.GetRequiredService<EtcdSharedSession>().GetAsync(default);
-        await TestUsers.AddAsync(cluster, "root");
-        await cluster.CallAsync<AuthEnableRequest, AuthEnableResponse>(new());
-        bank.IsBusy = false;
-
-        var lost = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        await using var registration = session.Lost.Register(lost.SetResult);
-        await lost.Task.WaitAsync(TimeSpan.FromMinutes(5), TimeProvider.System); // The limit only ends a hang.
-        Assert.True(session.IsLost);
-    }
-
-    [Theory]
-    [OnServer(ServerKind.Sampan)]
-    public async Task Services_get_the_trace_of_the_request_also_without_a_receiver_of_spans(ServerKind kind)
-    {
-        await using var bank = await BankProgram.StartAsync();
-        await using var program = await StartAsync(kind, bank, "traced");
+        await using var program = await StartAsync(bank, "traced");
         using var request = new Activity("request").Start();
         await program.Services.GetRequiredService<Saga<Transfer>>().RunAsync(new Transfer("ann", "bob", 30));
         Assert.Contains(request.TraceId.ToString(), bank.Trace, StringComparison.Ordinal);
     }
 
-    [Theory]
-    [OnServer(ServerKind.Sampan)]
-    public async Task Steps_can_be_code_of_the_program(ServerKind kind)
+    [Fact]
+    public async Task Steps_can_be_code_of_the_program()
     {
-        var cluster = await clusters.GetAsync(kind);
+        var cluster = await clusters.GetAsync(ServerKind.Sampan);
         var log = new List<string>();
         await using var program = await WebProgram.StartAsync(builder => builder.Services
             .AddEtcdClient(cluster.Addresses[0].ToString())
@@ -127,13 +75,12 @@ public sealed class SagaTests(SharedClusters clusters) : IClassFixture<SharedClu
         Assert.Equal(["create a lamp", "undo a lamp"], log);
     }
 
-    [Theory]
-    [OnServer(ServerKind.Sampan)]
-    public async Task A_repeated_request_joins_the_saga_after_a_property_was_added(ServerKind kind)
+    [Fact]
+    public async Task A_repeated_request_joins_the_saga_after_a_property_was_added()
     {
-        var cluster = await clusters.GetAsync(kind);
+        var cluster = await clusters.GetAsync(ServerKind.Sampan);
         await using var bank = await BankProgram.StartAsync();
-        await using (var first = await StartAsync(kind, bank, "added"))
+        await using (var first = await StartAsync(bank, "added"))
         {
             await first.Services.GetRequiredService<Saga<Transfer>>().RunAsync(new Transfer("ann", "bob", 30), "1");
         }
@@ -147,11 +94,10 @@ public sealed class SagaTests(SharedClusters clusters) : IClassFixture<SharedClu
         Assert.Equal(70, bank["ann"]);
     }
 
-    [Theory]
-    [OnServer(ServerKind.Sampan)]
-    public async Task A_saga_waits_with_an_alarm_after_a_property_was_renamed(ServerKind kind)
+    [Fact]
+    public async Task A_saga_waits_with_an_alarm_after_a_property_was_renamed()
     {
-        var cluster = await clusters.GetAsync(kind);
+        var cluster = await clusters.GetAsync(ServerKind.Sampan);
         await cluster.PutAsync(
             "/sampan/sagas/renamed/open/1", """{"uuid":"1","steps":[{"name":"pay"}],"input":{"total":30}}""");
         await using var program = await WebProgram.StartAsync(builder => builder.Services
@@ -199,9 +145,9 @@ public sealed class SagaTests(SharedClusters clusters) : IClassFixture<SharedClu
         Assert.StartsWith(message, error.Message, StringComparison.Ordinal);
     }
 
-    private async Task<WebProgram> StartAsync(ServerKind kind, BankProgram bank, string name)
+    private async Task<WebProgram> StartAsync(BankProgram bank, string name)
     {
-        var cluster = await clusters.GetAsync(kind);
+        var cluster = await clusters.GetAsync(ServerKind.Sampan);
         return await WebProgram.StartAsync(builder => builder.Services
             .AddEtcdClient(cluster.Addresses[0].ToString())
             .AddSaga<Transfer>(name, saga => saga

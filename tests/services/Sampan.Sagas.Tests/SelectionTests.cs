@@ -59,7 +59,7 @@ public sealed class SelectionTests(SharedClusters clusters) : IClassFixture<Shar
         const string Url = "http://127.0.0.1:1";
         Refuses("When must follow", saga => saga.When(_ => true));
         Refuses("has no steps", saga => saga.ForEach(cart => cart.Articles, _ => { }));
-        Refuses("cannot contain WaitFor", saga => saga.ForEach(
+        Refuses("cannot contain a wait", saga => saga.ForEach(
             cart => cart.Articles, one => one.WaitFor("a", TimeSpan.FromDays(1))));
         Refuses("Two steps", saga => saga.Post("a", Url).ForEach(cart => cart.Articles, one => one.Post("a", Url)));
         Refuses("WithBody must follow", saga => saga.ForEach(cart => cart.Articles, one => one.Post("a", Url))

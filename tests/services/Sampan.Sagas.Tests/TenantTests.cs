@@ -3,6 +3,7 @@ using System.Diagnostics;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
+using Sampan.Persistence;
 using Sampan.Sagas.Tests.Fixture;
 using Sampan.TestClusters;
 
@@ -79,8 +80,8 @@ public sealed class TenantTests(SharedClusters clusters) : IClassFixture<SharedC
             await SagaOf(program).RunAsync(30, "17");
         }
 
-        await program.Services.GetRequiredService<EtcdConnection>().WriteAsync(
-            new EtcdTransaction().Delete(EtcdRange.Key($"{_root}/sagas/pay/ended/17")), default);
+        var store = SagaOf(program).Host.Context.Store;
+        await store.Storage.WriteAsync([KeyOperation.Delete(store.Keys.RecordOf("17"))], default);
 
         Assert.Equal(SagaState.Succeeded, (await SagaOf(program).RunAsync(30, "17")).State);
         Assert.Equal(2, _calls.Count);

@@ -4,7 +4,6 @@ using System.Text.Json;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Logging.Abstractions;
 using Sampan.Plan;
 using Sampan.Records;
 using Sampan.Running;
@@ -26,15 +25,13 @@ public sealed class TripTests(SharedClusters clusters) : IClassFixture<SharedClu
 
     private readonly ConcurrentQueue<string> _calls = new();
 
-    [Theory]
-    [OnServer(ServerKind.Sampan)]
-    [OnServer(ServerKind.Etcd)]
-    public async Task A_trip_keeps_its_results_while_it_waits_and_moves_to_another_instance(ServerKind kind)
+    [Fact]
+    public async Task A_trip_keeps_its_results_while_it_waits_and_moves_to_another_instance()
     {
         await using var services = await ServeAsync(SagaAnswer.DoneWith(new { Code = "F7", Unused = 1 }));
-        await using var other = await StartAsync(kind, services.Address);
+        await using var other = await StartAsync(services.Address);
         var saga = other.Services.GetRequiredService<Saga<string>>();
-        await using (var first = await StartAsync(kind, services.Address))
+        await using (var first = await StartAsync(services.Address))
         {
             var waiting = await first.Services.GetRequiredService<Saga<string>>().RunAsync("Rome", "1");
             Assert.Equal(
@@ -135,14 +132,15 @@ public sealed class TripTests(SharedClusters clusters) : IClassFixture<SharedClu
     {
         await using var provider = Define(saga => saga.Step<Hang>("a").WithCallLimit(TimeSpan.FromSeconds(100))
             .WithRetryDelays(TimeSpan.FromSeconds(7), TimeSpan.FromSeconds(80), 0.5 * _day));
-        var time = new ManualTime();
-        var context = new SagaContext(
-            new SagaKeys("/s", "a"), new MemoryCluster(), CallsOf(provider), _day, _day, time, NullLogger.Instance);
-        await using var session = await SagaSession.OpenAsync(context, new AlarmKeys("/s"), 1, 1, default);
-        var begin = time.GetTimestamp();
-        var owner = Assert.IsType<SagaOwner>((await session.StartAsync("1", RecordOf(provider), default)).Owner);
-        await time.AdvanceUntilAsync(owner.Settled, TimeSpan.FromHours(1));
-        Assert.Equal(100 + 7 + 100 + 80 + 100, time.GetElapsedTime(begin).TotalSeconds);
+        await using var world = new SagaWorld();
+        world.Add(CallsOf(provider), timeLimitSeconds: 86_400);
+
+        await world.StartAsync(RecordOf(provider).Steps, input: "\"Rome\"");
+        await world.PassAsync(100 + 7 + 100 + 80 + 99);
+        Assert.Empty(await world.ReadAlarmsAsync());
+        await world.PassAsync(1);
+
+        Assert.Single(await world.ReadAlarmsAsync());
     }
 
     [Fact]
@@ -174,8 +172,8 @@ public sealed class TripTests(SharedClusters clusters) : IClassFixture<SharedClu
     [Fact]
     public void Settings_that_cannot_work_stop_the_start()
     {
-        AssertWrong("\"b\" must precede \"a\"", saga => saga.Post("a", Url).WaitFor("b", _day));
-        AssertWrong("to 8.00:00:00", saga => saga.WaitFor("a", 20 * _day).WaitFor("b", 9 * _day));
+        AssertWrong("ContinueOnTimeout must follow WaitFor", saga => saga.Delay("a", _day).ContinueOnTimeout());
+        AssertWrong("\"b\"", saga => saga.WaitFor("a", 18_000 * _day).WaitFor("b", 300 * _day));
         AssertWrong("\"a\" must follow all other steps", saga => saga.Finally("a", Url).Post("b", Url));
         AssertWrong("must not exceed TimeLimit", saga => saga.Check("a", Url).WithCallLimit(_day));
         AssertWrong("A retry delay of the step \"a\"", saga => saga.Post("a", Url).WithRetryDelays(TimeSpan.Zero));
@@ -212,7 +210,7 @@ public sealed class TripTests(SharedClusters clusters) : IClassFixture<SharedClu
     };
 
     private static Task<CallOutcome> CallAsync(StepCalls calls, SagaRecord record) =>
-        calls.CallAsync(new OpenSaga("1", record, 1), SagaPlan.First, default);
+        calls.CallAsync(new SagaEntry("1", record, 1), SagaPlan.First, default);
 
     private Task<WebProgram> ServeAsync(IResult answer) => WebProgram.StartAsync(
         _ => { },
@@ -222,9 +220,9 @@ public sealed class TripTests(SharedClusters clusters) : IClassFixture<SharedClu
             return answer;
         }));
 
-    private async Task<WebProgram> StartAsync(ServerKind kind, string url)
+    private async Task<WebProgram> StartAsync(string url)
     {
-        var address = (await clusters.GetAsync(kind)).Addresses[0].ToString();
+        var address = (await clusters.GetAsync(ServerKind.Sampan)).Addresses[0].ToString();
         return await WebProgram.StartAsync(builder => Add(builder.Services.AddEtcdClient(address), saga => saga
             .Post<Ticket>("flight", $"{url}/flight", $"{url}/cancel")
             .WithUndoBody((_, call) => call.Results.Get<Ticket>("flight"))

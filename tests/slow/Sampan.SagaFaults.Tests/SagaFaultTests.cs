@@ -54,11 +54,12 @@ public sealed class SagaFaultTests(ITestOutputHelper output)
 
     private static async Task AssertBooksAsync(SagaSystem system)
     {
-        Assert.Empty((await system.UntilAsync($"{SagaSystem.SagaKeys}open/", _ => true)).All);
+        var states = await system.Sagas.ReadStatesAsync();
+        Assert.All(states.Values, state => Assert.True(StoredSagas.HasEnded(state), state));
         var (a, b, c) = (
             await system.ReadBankAsync(0), await system.ReadBankAsync(1), await system.ReadBankAsync(2));
         Assert.Equal(3 * BankContext.FirstBalance, a.Balance + b.Balance + c.Balance);
-        foreach (var (saga, state) in await system.ReadStatesAsync())
+        foreach (var (saga, state) in states)
         {
             var steps = string.Join(' ', [.. a.Steps[saga], "|", .. b.Steps[saga], "|", .. c.Steps[saga]]);
             string[] expected = string.Equals(state, "Succeeded", StringComparison.Ordinal)

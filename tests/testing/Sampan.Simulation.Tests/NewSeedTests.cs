@@ -44,7 +44,6 @@ public sealed class NewSeedTests(ITestOutputHelper output)
         Assert.True(failures.IsEmpty, string.Join("\n\n", failures));
         Assert.Contains(reports, report => report is { Writes: > 0, Crashes: > 0 } && workload switch
         {
-            SimulatedWorkload.Sagas => report.Situations.Contains(RareSituation.LateSagaStart),
             SimulatedWorkload.Regions => report is { Moves: > 0, Backups: > 0, Expiries: > 0 },
             SimulatedWorkload.Queue or SimulatedWorkload.ConsumerGroups => report.QueueSuccesses > 0,
             SimulatedWorkload.Transactions => report.Transactions.ContainsKey(nameof(TransactionEvent.RefusedByFence)),
@@ -57,7 +56,7 @@ public sealed class NewSeedTests(ITestOutputHelper output)
     {
         SimulatedWorkload.Registers => (1_400, 10_000),
         SimulatedWorkload.Leases => (450, 10_000),
-        SimulatedWorkload.Sagas => (280, 10_000),
+        SimulatedWorkload.Alarms => (280, 10_000),
         SimulatedWorkload.Regions => (400, 20_000),
         SimulatedWorkload.Queue => (350, 20_000),
         SimulatedWorkload.ConsumerGroups => (500, 20_000),

@@ -15,8 +15,8 @@ public sealed class SeedTests
     private const int SeedsMax = 400;
     private const int EtcdSeedsMax = 40;
 
-    // Each also executes sagas after the faults of the cluster, so it takes several times as long.
-    private const int SagaSeedsMax = 12;
+    // Each also sends alarms after the faults of the cluster, so it takes several times as long.
+    private const int AlarmSeedsMax = 12;
 
     private const int RegionSeedsMax = 20;
     private const int QueueSeedsMax = 6;
@@ -72,18 +72,8 @@ public sealed class SeedTests
 
     [Fact]
     [Trait("Level", "Nightly"), Trait("Part", "seeds")]
-    public void Sagas_have_all_effects_or_none_and_their_alarms_arrive() => RunAll(
-        SagaSeedsMax, seed => new SimulationOptions { Seed = seed, Workload = SimulatedWorkload.Sagas });
-
-    [Fact]
-    [Trait("Level", "Slow")]
-    public void A_start_that_arrives_after_the_result_has_expired_is_refused() => RunUntil(
-        RareSituation.LateSagaStart, new() { Seed = 10, Workload = SimulatedWorkload.Sagas }, SagaSeedsMax);
-
-    [Fact]
-    [Trait("Level", "Slow")]
-    public void A_saga_that_was_undone_after_the_backup_creates_no_money() => RunUntil(
-        RareSituation.RestoredUndoneSaga, new() { Seed = 14, Workload = SimulatedWorkload.Sagas }, SagaSeedsMax);
+    public void Each_receiver_learns_of_each_alarm_and_of_its_end() => RunAll(
+        AlarmSeedsMax, seed => new SimulationOptions { Seed = seed, Workload = SimulatedWorkload.Alarms });
 
     [Fact]
     [Trait("Level", "Nightly"), Trait("Part", "seeds")]
@@ -190,7 +180,7 @@ public sealed class SeedTests
     [InlineData(99, null)]
     [InlineData(7, SimulatedWorkload.Etcd)]
     [InlineData(27, SimulatedWorkload.Leases)]
-    [InlineData(13, SimulatedWorkload.Sagas)]
+    [InlineData(13, SimulatedWorkload.Alarms)]
     [InlineData(9, SimulatedWorkload.Regions)]
     [InlineData(11, SimulatedWorkload.Queue)]
     [InlineData(3, SimulatedWorkload.Transactions)]

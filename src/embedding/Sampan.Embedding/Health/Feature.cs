@@ -6,6 +6,12 @@ namespace Sampan.Health;
 internal sealed record Feature(string Name, string Purpose)
 {
     /// <summary>
+    /// Members with this feature refuse instances of version 0.4 for sagas that have moved. It stores nothing, so no
+    /// hold keeps it back.
+    /// </summary>
+    public static Feature SagaFence { get; } = new("saga-fence", "sagas in the key-value store");
+
+    /// <summary>
     /// The formats that every peer reads, so that this version uses them without asking. The previous version still
     /// asks, and refuses a format that an answer or a hold omits.
     /// </summary>

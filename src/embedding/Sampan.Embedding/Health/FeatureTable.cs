@@ -29,7 +29,7 @@ internal sealed class FeatureTable(StoreQuestions questions, Func<CancellationTo
     public static bool IsOutdated(string hold) => !Feature.SettledNames.All(name => Lists(hold, name));
 
     /// <summary>Answers <see cref="Question.Features"/>.</summary>
-    public byte[] Answer() => Encoding.UTF8.GetBytes(Join(Added));
+    public byte[] Answer() => Encoding.UTF8.GetBytes(Join(Added.Append(Feature.SagaFence)));
 
     /// <summary>Answers <see cref="Question.FeaturesOfAnother"/>.</summary>
     public byte[] AnswerForAnother(ByteReader question)
@@ -38,20 +38,28 @@ internal sealed class FeatureTable(StoreQuestions questions, Func<CancellationTo
         return Encoding.UTF8.GetBytes(Join(Added.Where(feature => Knows(member, feature) == true)));
     }
 
-    /// <summary>Returns why the members of a group cannot use a feature now; null if they can.</summary>
-    public async Task<RaftException?> FindObstacleAsync(
-        Feature feature, Configuration group, Func<ulong, string> nameOf, CancellationToken cancellation)
+    /// <summary>Returns a member that answers without a feature; null if none does.</summary>
+    public async Task<StoreId?> FindOlderAsync(Feature feature, Configuration group, CancellationToken cancellation)
     {
         // Members that have answered before are asked again, because they may have been rolled back.
         var members = Array.ConvertAll(group.Members.ToArray(), member => member.Store);
         await Task.WhenAll(members.Select(member => RefreshAsync(member, feature, group, cancellation)))
             .ConfigureAwait(false);
-        if (Array.Find(members, member => Knows(member, feature) == false) is { Value: > 0 and var old })
+        return Array.Find(members, member => Knows(member, feature) == false) is { Value: > 0 } old ? old : null;
+    }
+
+    /// <summary>Returns why the members of a group cannot use a feature now; null if they can.</summary>
+    public async Task<RaftException?> FindObstacleAsync(
+        Feature feature, Configuration group, Func<ulong, string> nameOf, CancellationToken cancellation)
+    {
+        if (await FindOlderAsync(feature, group, cancellation).ConfigureAwait(false) is { } old)
         {
-            return Refuse(RaftErrorCode.UnknownCommand, $"member {nameOf(old)} runs an earlier release: upgrade it");
+            return Refuse(
+                RaftErrorCode.UnknownCommand, $"member {nameOf(old.Value)} runs an earlier release: upgrade it");
         }
 
         // A member without an answer may be starting, so callers retry after this code.
+        var members = Array.ConvertAll(group.Members.ToArray(), member => member.Store);
         if (Array.Find(members, member => Knows(member, feature) is null) is { Value: > 0 and var silent })
         {
             return Refuse(RaftErrorCode.Unavailable, $"member {nameOf(silent)} does not answer: start or remove it");

@@ -1,3 +1,4 @@
+using Google.Protobuf;
 using Google.Protobuf.Reflection;
 using Sampan.Etcd.Machine;
 using Sampan.Etcd.Machine.Keys;
@@ -73,10 +74,23 @@ internal sealed class KvService
     {
         var txn = EtcdRequests.Parse(RequestParsers.Txn, bytes);
         Require(RequestChecks.Check(txn, _requests.Options.TxnOperationsMax));
-        return RequestChecks.IsReadOnly(txn)
-            ? _requests.ReadAsync(
-                EtcdQueryKind.Txn, bytes, ConsistencyOf(RequestChecks.IsSerializable(txn)), call)
+        if (RequestChecks.IsReadOnly(txn))
+        {
+            return _requests.ReadAsync(
+                EtcdQueryKind.Txn, bytes, ConsistencyOf(RequestChecks.IsSerializable(txn)), call);
+        }
+
+        return _requests.Options.FindTxnGuard(txn) is { } guard
+            ? ProposeGuardedAsync(txn, guard, call)
             : ProposeAsync(EtcdCommandKind.BoundedTxn, bytes, RequestChecks.CostOf(txn), call);
+    }
+
+    private async ValueTask<ReadOnlyMemory<byte>> ProposeGuardedAsync(
+        TxnRequest txn, Func<CancellationToken, Task> guard, GrpcCall call)
+    {
+        await guard(call.Cancellation).ConfigureAwait(false);
+        return await ProposeAsync(EtcdCommandKind.BoundedTxn, txn.ToByteArray(), RequestChecks.CostOf(txn), call)
+            .ConfigureAwait(false);
     }
 
     private async ValueTask<ReadOnlyMemory<byte>> CompactAsync(ReadOnlyMemory<byte> bytes, GrpcCall call)

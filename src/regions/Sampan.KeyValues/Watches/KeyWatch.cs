@@ -90,6 +90,11 @@ internal sealed class KeyWatch : IDisposable
         }
     }
 
+    /// <summary>
+    /// Waits until keys are stale, and returns their ranges. It replaces the three steps, and reads nothing.
+    /// </summary>
+    public async ValueTask<List<KeyRange>> NextRangesAsync() => await _polls.NextAsync().ConfigureAwait(false);
+
     /// <summary>Reads the next result, of up to one page. Returns null if a watched key is as it was.</summary>
     public async Task<KeyChanges?> ReadAsync()
     {

@@ -86,6 +86,11 @@ internal sealed class RegionStore : IDisposable
     /// <summary>The topics for the messages of writes; null if this store has no message queue.</summary>
     public IOutboxTopics? Topics { get; set; }
 
+    /// <summary>
+    /// Runs before a rescue makes keys available that may have lost writes. If it fails, it is retried.
+    /// </summary>
+    public Func<KeyRange, CancellationToken, Task> PrepareRescueAsync { get; set; } = (_, _) => Task.CompletedTask;
+
     /// <summary>Completes the writes of callers that have crashed; null before the store runs.</summary>
     public AbandonedWrites? Abandoned { get; private set; }
 

@@ -1,114 +1,137 @@
+using System.Runtime.CompilerServices;
 using Grpc.Core;
+using Sampan.Earlier;
+using Sampan.Persistence;
 using Sampan.Records;
 using Sampan.Running;
 
 namespace Sampan.Operations.Sagas;
 
-/// <summary>Reads sagas for operators.</summary>
-internal sealed class SagaReader(EtcdConnection connection)
+/// <summary>Reads sagas for operators. The methods throw an <see cref="EtcdException"/>.</summary>
+/// <param name="cluster">The etcd keys, which have the names of the sagas.</param>
+/// <param name="storage">The key-value store.</param>
+internal sealed class SagaReader(ClusterAccess cluster, ISagaStorage storage)
 {
-    // Results are kept for an hour or longer, so there can be very many.
     private const int RecentMax = 20;
+    private const int PageSagas = 500;
 
-    /// <summary>Returns the names that have sagas or instances.</summary>
-    /// <exception cref="EtcdException">The cluster refused the request or did not answer.</exception>
+    /// <summary>The connection, the user and the clock.</summary>
+    public ClusterAccess Cluster => cluster;
+
+    private EtcdConnection Connection => cluster.Connection;
+
+    /// <summary>Returns the names that have had an instance.</summary>
     public async Task<IReadOnlyList<string>> ReadNamesAsync(CancellationToken cancellation) =>
-        await connection.ListNamesAsync(SagaKeys.SagasOf(connection.Root), SagaKeys.IsName, cancellation);
+        await Connection.ListNamesAsync(SagaKeys.SagasOf(Connection.Root), SagaKeys.IsName, cancellation);
 
     /// <summary>
-    /// Returns the open sagas with a name, those that need a person first, and then the last ones that have ended.
+    /// Returns the sagas with a name. Those of version 0.4 are etcd keys until an instance moves them.
     /// </summary>
-    /// <exception cref="EtcdException">The cluster refused the request or did not answer.</exception>
-    public async Task<IReadOnlyList<StoredSaga>> ReadAsync(string name, CancellationToken cancellation)
+    public async Task<ISagaRecords> OpenAsync(string name, CancellationToken cancellation)
     {
-        // A saga that ends between the two reads is found by both. Its result counts.
-        var keys = new SagaKeys(connection.Root, name);
-        var open = await connection.ReadAsync(
-            EtcdRange.Prefix(keys.Open), ConnectedCluster.PageKeysMax, connection.Limits, cancellation);
-        var results = await connection.ReadNewestAsync(
-            EtcdRange.Prefix(keys.Ended), createRevision: 0, RecentMax, cancellation);
-        var instances = await ReadInstancesAsync(keys, cancellation);
-        var requests = await connection.ReadAsync(EtcdRange.Prefix(keys.Requests), cancellation);
-        var ended = results.All.Values.Select(key => StoredSaga.OfEnded(keys, key))
-            .OrderByDescending(saga => saga.At).ToList();
-        var known = ended.Where(saga => saga.Ended is not null).Select(saga => saga.Id)
-            .ToHashSet(StringComparer.Ordinal);
-        return
-        [
-            .. open.All.Values.Select(key => OpenOf(keys, key, instances, requests))
-                .Where(saga => !known.Contains(saga.Id))
-                .OrderBy(saga => saga.Rank).ThenBy(saga => saga.At)
-                .ThenBy(saga => saga.Id, StringComparer.Ordinal),
-            .. ended,
-        ];
+        var keys = new SagaKeys(Connection.Root, name);
+        var moved = new EarlierKeys(keys).Moved;
+        var found = await Connection.ReadAsync(EtcdRange.Key(moved), cancellation);
+        return found.Find(moved)?.Text is EarlierKeys.Done
+            ? new SagaStore(keys, storage, Connection.Warnings)
+            : new EarlierRecords(Connection, keys);
     }
 
-    /// <summary>Returns the UUIDs of all open sagas and of all results.</summary>
-    /// <exception cref="EtcdException">The cluster refused the request or did not answer.</exception>
-    public async Task<HashSet<string?>> ReadUuidsAsync(CancellationToken cancellation)
+    /// <summary>Describes a saga that was read.</summary>
+    public StoredSaga Describe(ISagaRecords records, FoundSaga found)
     {
-        var found = new HashSet<string?>(StringComparer.Ordinal);
-        foreach (var keys in (await ReadNamesAsync(cancellation)).Select(name => new SagaKeys(connection.Root, name)))
+        var hasOwner = found.Record is { Owner.Length: > 0 } record
+            && (records is EarlierRecords || record.Due > cluster.Time.GetUtcNow());
+        return new StoredSaga(records, found) { Owner = hasOwner ? found.Record?.Owner.Split('/')[0] : null };
+    }
+
+    /// <summary>
+    /// Returns open sagas with a name, those that need a person first, and then the last ones that have ended. The
+    /// number is that of the open sagas that the limit has omitted.
+    /// </summary>
+    public async Task<(List<StoredSaga> Sagas, long Omitted)> ReadAsync(
+        string name, int limit, CancellationToken cancellation)
+    {
+        var records = await OpenAsync(name, cancellation);
+        var open = await ListAsync(records, SagaSelection.Open, cancellation).Take(limit).ToListAsync(cancellation);
+        var omitted = 0L;
+        if (open.Count == limit)
         {
-            found.UnionWith((await ReadAllAsync(keys.Open)).Select(key => SagaJson.ParseOpen(key)?.Uuid));
-            found.UnionWith((await ReadAllAsync(keys.Ended)).Select(key => SagaJson.ParseEnded(key)?.Uuid));
+            var failing = await ListAsync(records, SagaSelection.Failing, cancellation).Take(limit)
+                .ToListAsync(cancellation);
+            open = [.. failing.UnionBy(open, saga => saga.Id, StringComparer.Ordinal)];
+            omitted = Math.Max(0, await records.CountOpenAsync(cancellation) - open.Count);
         }
 
-        return found;
+        // A saga that ends between the two reads is found by both. Its result counts.
+        var page = await records.ListAsync(SagaSelection.Finished, position: null, RecentMax, cancellation);
+        var ended = page.Sagas.Select(found => Describe(records, found)).ToList();
+        var known = ended.Where(saga => saga.Ended is not null).Select(saga => saga.Id);
+        return ([.. StoredSaga.Sort(open.ExceptBy(known, saga => saga.Id, StringComparer.Ordinal)), .. ended], omitted);
+    }
 
-        async Task<IEnumerable<EtcdKeyValue>> ReadAllAsync(string prefix) => (await connection.ReadAsync(
-            EtcdRange.Prefix(prefix), ConnectedCluster.PageKeysMax, connection.Limits, cancellation)).All.Values;
+    /// <summary>Returns all sagas of a list.</summary>
+    public async IAsyncEnumerable<StoredSaga> ListAsync(
+        ISagaRecords records, SagaSelection selection, [EnumeratorCancellation] CancellationToken cancellation)
+    {
+        string? position = null;
+        do
+        {
+            var page = await records.ListAsync(selection, position, PageSagas, cancellation);
+            foreach (var found in page.Sagas)
+            {
+                yield return Describe(records, found);
+            }
+
+            position = page.Next;
+        }
+        while (position is not null);
+    }
+
+    /// <summary>Returns the UUIDs of all open sagas, and of those that have finished since a time.</summary>
+    public async Task<HashSet<string>> ReadUuidsAsync(DateTimeOffset since, CancellationToken cancellation)
+    {
+        var uuids = new HashSet<string>(StringComparer.Ordinal);
+        foreach (var name in await ReadNamesAsync(cancellation))
+        {
+            var records = await OpenAsync(name, cancellation);
+            var finished = ListAsync(records, SagaSelection.Finished, cancellation)
+                .TakeWhile(saga => !(saga.At < since));
+            await foreach (var saga in ListAsync(records, SagaSelection.Open, cancellation).Concat(finished))
+            {
+                uuids.UnionWith(saga.Record is { } record ? [record.Uuid, .. record.Replaced ?? []] : []);
+            }
+        }
+
+        return uuids;
     }
 
     /// <summary>Returns the sagas with an ID, one for each name at most.</summary>
     /// <param name="name">The name; null for all names.</param>
     /// <param name="id">The ID.</param>
     /// <param name="cancellation">Ends the wait.</param>
-    /// <exception cref="EtcdException">The cluster refused the request or did not answer.</exception>
     public async Task<IReadOnlyList<StoredSaga>> FindAsync(string? name, string id, CancellationToken cancellation)
     {
         var names = name is null ? await ReadAllowedNamesAsync(id, cancellation) : [name];
-        var found = await Task.WhenAll(names.Select(one => FindOneAsync(one, id, cancellation)));
-        return [.. found.OfType<StoredSaga>()];
+        var found = await Task.WhenAll(names.Select(FindOneAsync));
+        return Array.FindAll(found, saga => saga.Found.Revision > 0);
+
+        async Task<StoredSaga> FindOneAsync(string one)
+        {
+            var records = await OpenAsync(one, cancellation);
+            return Describe(records, await records.ReadAsync(id, cancellation));
+        }
     }
 
     /// <summary>Returns the sagas that other tenants have started with the same ID.</summary>
-    /// <exception cref="EtcdException">The cluster refused the request or did not answer.</exception>
     public async Task<IReadOnlyList<StoredSaga>> FindOtherTenantsAsync(StoredSaga saga, CancellationToken cancellation)
     {
-        var (keys, prefix) = (new SagaKeys(connection.Root, saga.Name), TenantIds.PrefixOf(saga.Id));
-        var open = await connection.ReadAsync(EtcdRange.Prefix(keys.Open + prefix), cancellation);
-        var ended = await connection.ReadAsync(EtcdRange.Prefix(keys.Ended + prefix), cancellation);
+        var found = await saga.Records.ReadOfTenantsAsync(TenantIds.PrefixOf(saga.Id), cancellation);
         return
         [
-            .. ended.All.Values.Select(key => StoredSaga.OfEnded(keys, key))
-                .Concat(open.All.Values.Select(key => StoredSaga.OfOpen(keys, key)))
-                .Where(other => string.Equals(other.Open?.Id ?? other.Ended?.Id, saga.Id, StringComparison.Ordinal))
-                .DistinctBy(other => other.Id, StringComparer.Ordinal),
+            .. found.Where(other => string.Equals(other.Record?.Id, saga.Id, StringComparison.Ordinal))
+                .Select(other => Describe(saga.Records, other)),
         ];
-    }
-
-    /// <summary>Returns the names of the running instances by their sessions.</summary>
-    /// <exception cref="EtcdException">The cluster refused the request or did not answer.</exception>
-    public async Task<IReadOnlyDictionary<string, string>> ReadInstancesAsync(
-        SagaKeys keys, CancellationToken cancellation)
-    {
-        var found = await connection.ReadAsync(EtcdRange.Prefix(keys.Instances), cancellation);
-        return found.All.Values.ToDictionary(
-            key => key.Key[keys.Instances.Length..], key => key.Text, StringComparer.Ordinal);
-    }
-
-    private static StoredSaga OpenOf(
-        SagaKeys keys, EtcdKeyValue key, IReadOnlyDictionary<string, string> instances, EtcdKeys requests)
-    {
-        var saga = StoredSaga.OfOpen(keys, key);
-        var request = requests.Find($"{keys.Requests}{saga.Id}");
-        return saga with
-        {
-            Owner = instances.GetValueOrDefault(saga.Open?.Owner ?? string.Empty),
-            Request = request is null ? null : SagaJson.ParseRequest(request),
-            RequestRevision = request?.ModRevision ?? 0,
-        };
     }
 
     private async Task<IReadOnlyList<string>> ReadAllowedNamesAsync(string id, CancellationToken cancellation)
@@ -122,20 +145,5 @@ internal sealed class SagaReader(EtcdConnection connection)
             throw new EtcdException(
                 $"The user may not search all sagas for {id}: write the name too, as in transfer {id}.", exception);
         }
-    }
-
-    private async Task<StoredSaga?> FindOneAsync(string name, string id, CancellationToken cancellation)
-    {
-        var keys = new SagaKeys(connection.Root, name);
-        var open = await connection.ReadAsync(EtcdRange.Key($"{keys.Open}{id}"), cancellation);
-        if (open.All.Count > 0)
-        {
-            var instances = await ReadInstancesAsync(keys, cancellation);
-            var requests = await connection.ReadAsync(EtcdRange.Key($"{keys.Requests}{id}"), cancellation);
-            return OpenOf(keys, open.All.Values.Single(), instances, requests);
-        }
-
-        var ended = await connection.ReadAsync(EtcdRange.Key($"{keys.Ended}{id}"), cancellation);
-        return ended.All.Values.Select(key => StoredSaga.OfEnded(keys, key)).SingleOrDefault();
     }
 }

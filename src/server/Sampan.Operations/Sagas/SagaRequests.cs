@@ -1,12 +1,17 @@
 using System.Text.Json;
+using Sampan.Persistence;
+using Sampan.Plan;
 using Sampan.Records;
-using Sampan.Running;
 
 namespace Sampan.Operations.Sagas;
 
-/// <summary>Hands what an operator requests to the instance that executes the saga.</summary>
-internal sealed class SagaRequests(ClusterAccess cluster)
+/// <summary>Stores what an operator requests in the record of a saga. An instance then carries it out.</summary>
+internal sealed class SagaRequests(SagaReader reader)
 {
+    private static readonly TimeSpan _pollInterval = TimeSpan.FromMilliseconds(50);
+
+    private ClusterAccess Cluster => reader.Cluster;
+
     /// <summary>Reads the result of a step that was done by hand. Returns false if the text is not JSON.</summary>
     public static bool TryParseResult(string text, out JsonElement? result)
     {
@@ -44,51 +49,46 @@ internal sealed class SagaRequests(ClusterAccess cluster)
     }
 
     /// <summary>
-    /// Writes a request, and returns its revision, or why nothing was written. It cannot be canceled, because the
-    /// operator must learn whether the request was written.
+    /// Writes a request, or returns why nothing was written. It cannot be canceled, because the operator must learn
+    /// whether the request was written.
     /// </summary>
     /// <exception cref="EtcdException">The cluster refused the request or did not answer.</exception>
-    public async Task<(long Revision, string? Problem)> WriteAsync(StoredSaga saga, SagaRequest request)
-    {
-        if ((FindObstacle(saga, request) ?? FindWrongResult(saga, request)) is { } problem)
-        {
-            return (0, problem);
-        }
-
-        var keys = new SagaKeys(cluster.Connection.Root, saga.Name);
-        var key = $"{keys.Requests}{saga.Id}";
-        var value = JsonSerializer.Serialize(request, SagaJson.Readable.SagaRequest);
-        var written = await cluster.Connection.WriteAsync(
-            new EtcdTransaction()
-                .Put(key, value, saga.RequestRevision)
-                .Require($"{keys.Open}{saga.Id}", saga.Revision),
+    public static async Task<string?> WriteAsync(StoredSaga saga, SagaRequest request) =>
+        FindObstacle(saga, request) ?? FindWrongResult(saga, request) ?? FindOtherRequest(saga, request)
+        ?? await saga.Records.ChangeAsync<string?>(
+            saga.Found,
+            record => record is not null && IsUnchanged(saga, record)
+                ? (ChangeRules.Request(record, request), null)
+                : (null, $"{saga.Path} has just changed, so nothing was requested. "
+                    + $"`sampan sagas {saga.Path}` shows it."),
             CancellationToken.None);
-        return written.IsApplied
-            ? (written.Found.Find(key)?.ModRevision ?? written.Revision, null)
-            : (0, $"{saga.Path} has just changed, so nothing was requested. `sampan sagas {saga.Path}` shows it.");
-    }
 
     /// <summary>Sends the signal of a step, or refuses the step. Returns an exit code and a sentence.</summary>
     /// <exception cref="EtcdException">The cluster refused the request or did not answer.</exception>
     public async Task<(int Code, string Line)> SignalAsync(StoredSaga saga, string step, string? refusal)
     {
-        if ((saga.Open?.Uuid ?? saga.Ended?.Uuid) is not { } uuid)
+        if (saga.Record is not { } seen)
         {
             return (1, $"{saga.Path} has a record that this version cannot read.");
         }
 
         var signal = new SagaSignal
         {
-            Uuid = uuid,
+            Uuid = seen.Uuid,
             Refusal = refusal is null ? null : PlainText.Line(refusal),
-            By = PlainText.Name(cluster.Author),
-            At = cluster.Time.GetUtcNow(),
+            By = PlainText.Name(Cluster.Author),
+            At = Cluster.Time.GetUtcNow(),
         };
-        var keys = new SagaKeys(cluster.Connection.Root, saga.Name);
-        var outcome = await new SignalSender(new ConnectedCluster(cluster.Connection), keys)
-            .SendAsync(saga.Id, step, signal, CancellationToken.None);
-        var waits = (saga.Open?.Steps ?? []).Where(one => one.Wait is not null).Select(one => one.Name);
         var name = PlainText.Name(step);
+        if (ChangeRules.FindMistake(seen, step, signal) is not null)
+        {
+            return (1, $"The signal for {name} of {saga.Path} needs a value. When the saga waits for it, use "
+                + "`sampan sagas resolve` with --result.");
+        }
+
+        var outcome = await saga.Records.ChangeAsync(
+            saga.Found, record => ChangeRules.Signal(record, step, signal, ChangeRules.AtOnce), CancellationToken.None);
+        var waits = seen.Steps.Where(one => one.TakesSignal).Select(one => one.Name);
         var (kind, opposite) = refusal is null ? ("signal", "refused") : ("refusal", "accepted");
         return outcome switch
         {
@@ -101,35 +101,41 @@ internal sealed class SagaRequests(ClusterAccess cluster)
     }
 
     /// <summary>
-    /// Waits until the owner has done what was requested. Returns false if the time is over or the user ends the wait.
+    /// Returns the saga when an instance has carried out a request; null if the time is over or the user ends the wait.
     /// </summary>
     /// <exception cref="EtcdException">The cluster refused the request or did not answer.</exception>
-    public async Task<bool> UntilDoneAsync(
-        StoredSaga saga, long revision, TimeSpan limit, CancellationToken cancellation)
+    public async Task<StoredSaga?> WaitUntilDoneAsync(
+        StoredSaga saga, SagaRequest request, TimeSpan limit, CancellationToken cancellation)
     {
-        var key = $"{new SagaKeys(cluster.Connection.Root, saga.Name).Requests}{saga.Id}";
-        using var late = new CancellationTokenSource(limit, cluster.Time);
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(late.Token, cancellation);
-        await using var cache = new KeyRangeCache(cluster.Connection, EtcdRange.Key(key));
-        try
+        var begun = Cluster.Time.GetTimestamp();
+        while (!cancellation.IsCancellationRequested && Cluster.Time.GetElapsedTime(begun) < limit)
         {
-            while ((await cache.ReadNextAsync(either.Token)).Keys.Find(key)?.ModRevision
-                == revision)
+            var found = await reader.FindAsync(saga.Name, saga.Id, CancellationToken.None);
+            if (found is [var now] && now.Record?.Request?.At != request.At)
             {
-                // The owner has not followed the request yet.
+                return now;
             }
 
-            return true;
+            await Task.Delay(_pollInterval, Cluster.Time, CancellationToken.None);
         }
-        catch (OperationCanceledException)
-        {
-            return false;
-        }
+
+        return null;
     }
+
+    private static bool IsUnchanged(StoredSaga seen, SagaRecord record) => string.Equals(
+        seen.Revision, (seen with { Found = seen.Found with { Record = record } }).Revision, StringComparison.Ordinal);
+
+    // Operators can change their own minds, and a retry decides nothing.
+    private static string? FindOtherRequest(StoredSaga saga, SagaRequest request) =>
+        saga.Record?.Request is { Action: not SagaAction.Retry } other
+        && !string.Equals(other.By, request.By, StringComparison.Ordinal)
+            ? $"{saga.Path} has a request that no instance has carried out yet: {other.Command}, by "
+                + $"{PlainText.Name(other.By)}. Only that user can replace it."
+            : null;
 
     private static string? FindObstacleToUndo(StoredSaga saga, SagaRecord open, bool hasNoEffect)
     {
-        var step = open.Steps[open.Position];
+        var step = open.Step;
         if (step.Finally || step.Confirm)
         {
             var state = step.Finally ? "has only its step at the end left" : "is confirming its reservations";

@@ -1,24 +1,24 @@
-using Sampan.Protocol.Etcd;
-using Sampan.Records;
+using System.Buffers.Text;
+using System.Globalization;
+using System.Text;
+using Sampan.Persistence;
 
 namespace Sampan.Operations.Sagas;
 
 /// <summary>
-/// Finds the newest sagas that meet all given conditions. An open saga counts from its start, and a finished one from
-/// its end. Both are the revision that created its key, so a revision is the position of a search.
+/// Finds the sagas that meet all given conditions: those with an alarm, then the other open ones, and then the finished
+/// ones, beginning with the newest. Each page has a share of each name.
 /// </summary>
-internal sealed class SagaSearch(ClusterAccess cluster, IReadOnlyList<string> names)
+internal sealed class SagaSearch(SagaReader reader, IReadOnlyList<string> names)
 {
     /// <summary>The states that a search can select.</summary>
-    public static readonly string[] States = ["open", "failing", "running", "waiting", "undoing", .. FinalStates];
+    public static readonly string[] States =
+        ["open", "failing", "running", "waiting", "undoing", "succeeded", "undone"];
 
-    // More than one transaction can create, so that a read always contains a whole revision.
-    private const int FirstKeys = 200;
-
-    private const int KeysMax = 8_000;
+    private const int ShareMin = 5;
 
     // The caller continues a longer search.
-    private static readonly TimeSpan _timeLimit = TimeSpan.FromMilliseconds(500);
+    private const int RoundsMax = 20;
 
     /// <summary>One of <see cref="States"/>.</summary>
     public string? State { get; init; }
@@ -29,87 +29,91 @@ internal sealed class SagaSearch(ClusterAccess cluster, IReadOnlyList<string> na
     /// <summary>The beginning of the ID.</summary>
     public string? Id { get; init; }
 
-    private static string[] FinalStates => ["succeeded", "undone"];
-
-    /// <summary>Returns about this many sagas, and the position of the next page; 0 if there is none.</summary>
-    /// <param name="position">The newest revision to search; 0 for the present.</param>
-    /// <param name="count">The size of a page. The sagas of one revision stay together.</param>
-    /// <param name="cancellation">Ends the search.</param>
-    /// <exception cref="EtcdException">The cluster refused the request or did not answer.</exception>
-    public async Task<(List<StoredSaga> Found, long Next)> FindAsync(
-        long position, int count, CancellationToken cancellation)
+    // Null is the search by ID.
+    private SagaSelection?[] Lists => State switch
     {
-        var begun = cluster.Time.GetTimestamp();
+        _ when Id is not null => [null],
+        null => [SagaSelection.Failing, SagaSelection.Open, SagaSelection.Finished],
+        "failing" => [SagaSelection.Failing],
+        "succeeded" or "undone" => [SagaSelection.Finished],
+        _ => [SagaSelection.Failing, SagaSelection.Open],
+    };
+
+    /// <summary>Returns about this many sagas, and the position of the next page; null if there is none.</summary>
+    /// <exception cref="EtcdException">The cluster refused the request or did not answer.</exception>
+    public async Task<(List<StoredSaga> Found, string? Next)> FindAsync(
+        string? position, int count, CancellationToken cancellation)
+    {
+        var rounds = 0;
+        var all = await Task.WhenAll(names.Select(name => reader.OpenAsync(name, cancellation)));
+        var (list, positions) = Parse(position);
         var found = new List<StoredSaga>();
-        var limit = FirstKeys;
         do
         {
-            (var candidates, position) = await ReadAsync(position, limit, cancellation);
-            foreach (var revision in candidates.GroupBy(one => one.Revision).OrderByDescending(same => same.Key))
+            var unfinished = Array.FindAll(all, records => positions.ContainsKey(records.Keys.Name));
+            var share = Math.Max(ShareMin, (count - found.Count) / Math.Max(1, unfinished.Length));
+            var pages = await Task.WhenAll(unfinished.Select(
+                records => ReadAsync(records, Lists[list], positions[records.Keys.Name], share, cancellation)));
+            found.AddRange(unfinished.Zip(pages)
+                .SelectMany(read => read.Second.Sagas.Select(saga => reader.Describe(read.First, saga)))
+                .Where(saga => IsSelected(saga, Lists[list])));
+            positions = unfinished.Zip(pages).Where(read => read.Second.Next is not null)
+                .ToDictionary(read => read.First.Keys.Name, read => read.Second.Next, StringComparer.Ordinal);
+            if (positions.Count == 0)
             {
-                if (found.Count >= count)
-                {
-                    return (found, revision.Key);
-                }
-
-                found.AddRange(revision.Select(one => one.Parse()).Where(IsSelected));
+                (list, positions) = (list + 1, Begin());
             }
-
-            limit = Math.Max(FirstKeys, KeysMax / Math.Max(1, names.Count));
         }
-        while (position > 0 && found.Count < count && cluster.Time.GetElapsedTime(begun) < _timeLimit);
+        while (list < Lists.Length && found.Count < count && ++rounds < RoundsMax);
 
-        return (found, position);
+        // A saga that continues meanwhile can be in two lists.
+        var sorted = found.AsEnumerable().Reverse().DistinctBy(saga => (saga.Name, saga.Id))
+            .OrderBy(saga => saga.Rank).ThenByDescending(saga => saga.At)
+            .ThenBy(saga => saga.Id, StringComparer.Ordinal);
+        return ([.. sorted], list < Lists.Length ? TextOf(list, positions) : null);
     }
 
-    private bool IsSelected(StoredSaga saga) => (State is null || saga.IsIn(State))
+    private static string TextOf(int list, Dictionary<string, string?> positions)
+    {
+        var lines = positions.Select(one => $"{one.Key}/{one.Value}").Prepend(FormattableString.Invariant($"{list}"));
+        return Base64Url.EncodeToString(Encoding.UTF8.GetBytes(string.Join('\n', lines)));
+    }
+
+    private (int List, Dictionary<string, string?> Positions) Parse(string? position)
+    {
+        if (position is null)
+        {
+            return (0, Begin());
+        }
+
+        var lines = Base64Url.IsValid(position)
+            ? Encoding.UTF8.GetString(Base64Url.DecodeFromChars(position)).Split('\n')
+            : [string.Empty];
+        if (!int.TryParse(lines[0], NumberStyles.None, provider: null, out var list) || list >= Lists.Length)
+        {
+            throw new Views.ViewException(
+                $"The position is '{PlainText.Name(position)}'; it must be from an earlier page of this search.");
+        }
+
+        var positions = new Dictionary<string, string?>(StringComparer.Ordinal);
+        foreach (var parts in lines.Skip(1).Select(line => line.Split('/', 2)))
+        {
+            positions[parts[0]] = parts is [_, { Length: > 0 } own] ? own : null;
+        }
+
+        return (list, positions);
+    }
+
+    private Dictionary<string, string?> Begin() =>
+        names.ToDictionary(name => name, string? (_) => null, StringComparer.Ordinal);
+
+    private Task<FoundPage> ReadAsync(
+        ISagaRecords records, SagaSelection? list, string? position, int count, CancellationToken cancellation) =>
+        list is { } selection
+            ? records.ListAsync(selection, position, count, cancellation)
+            : records.SearchAsync(Id ?? string.Empty, position, count, cancellation);
+
+    private bool IsSelected(StoredSaga saga, SagaSelection? list) => (list != SagaSelection.Open || saga.Alarm is null)
+        && (State is null || saga.IsIn(State))
         && (Tenant is null || string.Equals(saga.Tenant, Tenant, StringComparison.Ordinal));
-
-    // Returns all keys from the position back to some revision, and the position that follows.
-    private async Task<(IEnumerable<Candidate> Keys, long Next)> ReadAsync(
-        long position, int limit, CancellationToken cancellation)
-    {
-        var newest = new RangeRequest
-        {
-            MaxCreateRevision = position,
-            SortTarget = RangeRequest.Types.SortTarget.Create,
-            SortOrder = RangeRequest.Types.SortOrder.Descend,
-            Limit = limit,
-        };
-        var all = new List<Candidate>();
-        var next = 0L;
-        foreach (var (prefix, parse) in ListRanges())
-        {
-            // All ranges are read at one revision, so that a saga that ends meanwhile is found once.
-            (var keys, _, var revision) = await cluster.Connection.SelectAsync(prefix + Id, newest, cancellation);
-            newest.Revision = newest.Revision == 0 ? revision : newest.Revision;
-            all.AddRange(keys.Select(key => new Candidate(key.CreateRevision, () => parse(key))));
-            if (keys.Count == limit)
-            {
-                // The oldest revision can have further keys, so the next read repeats it.
-                next = Math.Max(next, Math.Min(keys[^1].CreateRevision, keys[0].CreateRevision - 1));
-            }
-        }
-
-        return (all.Where(one => one.Revision > next), next);
-    }
-
-    private IEnumerable<(string Prefix, Func<EtcdKeyValue, StoredSaga> Parse)> ListRanges()
-    {
-        var isFinal = FinalStates.Contains(State, StringComparer.Ordinal);
-        foreach (var keys in names.Select(name => new SagaKeys(cluster.Connection.Root, name)))
-        {
-            if (!isFinal)
-            {
-                yield return (keys.Open, key => StoredSaga.OfOpen(keys, key));
-            }
-
-            if (isFinal || State is null)
-            {
-                yield return (keys.Ended, key => StoredSaga.OfEnded(keys, key));
-            }
-        }
-    }
-
-    private sealed record Candidate(long Revision, Func<StoredSaga> Parse);
 }

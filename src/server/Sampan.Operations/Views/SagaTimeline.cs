@@ -11,14 +11,14 @@ internal static class SagaTimeline
     /// <summary>Returns the entries in their order.</summary>
     public static IEnumerable<JsonNode> Of(StoredSaga saga)
     {
-        var results = saga.Open?.Results ?? saga.Ended?.Results;
-        var signals = saga.Open?.Signals ?? saga.Ended?.Signals;
-        var calls = saga.Open?.Calls ?? saga.Ended?.Calls;
+        var results = saga.Record?.Results;
+        var signals = saga.Record?.Signals;
+        var calls = saga.Record?.Calls;
         var entries = (calls ?? []).Select(Describe).ToList();
         if (saga.Open is { } open)
         {
             entries.AddRange(calls is null ? DescribeEarlier(open) : []);
-            entries.AddRange(DescribeRest(open));
+            entries.AddRange(DescribeRest(saga, open));
         }
         else if (calls is null)
         {
@@ -69,12 +69,12 @@ internal static class SagaTimeline
         return open.Steps.Take(count).Select(step => Entry(step.Name, "done", text));
     }
 
-    private static IEnumerable<JsonObject> DescribeRest(SagaRecord open)
+    private static IEnumerable<JsonObject> DescribeRest(StoredSaga saga, SagaRecord open)
     {
         var current = Entry(
-            open.Call, open.Error is null ? "current" : "failing", StoredSaga.StateOf(open, open.Position));
+            open.Call, saga.Alarm is null ? "current" : "failing", StoredSaga.StateOf(open, open.Position));
         current["failures"] = open.Failures;
-        current["error"] = open.Error is null ? null : PlainText.Line(open.Error);
+        current["error"] = saga.Error is null ? null : PlainText.Line(saga.Error);
         var later = open.State == SagaState.Running
             ? open.Steps.Skip(open.Position + 1).Select(step => step.Name)
             : open.Steps.Take(open.Position).Reverse().Where(step => step.Undo).Select(step => $"{step.Name}.undo");

@@ -1,8 +1,8 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
-using Grpc.Core;
+using Sampan.Claims;
 using Sampan.Operations.Sagas;
-using Sampan.Protocol.Etcd;
+using Sampan.Persistence;
 using Sampan.Records;
 
 namespace Sampan.Operations.Views;
@@ -10,7 +10,9 @@ namespace Sampan.Operations.Views;
 /// <summary>Lists, shows and repairs sagas.</summary>
 internal static class SagaViews
 {
-    private const int NamesMax = 100, FinishedMax = 20_000;
+    private const int NamesMax = 100;
+
+    private static readonly TimeSpan _recently = TimeSpan.FromHours(1);
 
     private static readonly SagaRequest[] _repairs =
     [
@@ -30,31 +32,19 @@ internal static class SagaViews
         View.Change("sagas/signal", SignalAsync, "name", "id", "step"),
     ];
 
-    // With the revision of an earlier answer, it also counts the sagas that have finished since.
     private static async Task<JsonObject> CountAsync(ViewRequest request)
     {
-        var since = request.FindNumber("since", max: long.MaxValue - 1);
-        var counting = new RangeRequest { CountOnly = true };
-        var later = new RangeRequest { KeysOnly = true, MinCreateRevision = since + 1 ?? 0, Limit = FinishedMax };
+        var since = request.Cluster.Time.GetUtcNow() - _recently;
         var rows = new List<JsonNode>();
         foreach (var name in await ReadNamesAsync(request))
         {
-            var keys = new SagaKeys(request.Connection.Root, name);
-            var open = await request.Connection.SelectAsync(keys.Open, counting, request.Cancellation);
-            later.Revision = later.Revision == 0 ? open.Revision : later.Revision;
-            var ended = await request.Connection.SelectAsync(
-                keys.Ended, since is null ? counting : later, request.Cancellation);
-            rows.Add(new JsonObject
-            {
-                ["name"] = name,
-                ["open"] = open.Count,
-                ["finished"] = ended.Count,
-                ["finishedSince"] = ended.Keys.Count,
-            });
+            var records = await request.Sagas.OpenAsync(name, request.Cancellation);
+            var open = await records.CountOpenAsync(request.Cancellation);
+            var finished = await records.CountFinishedAsync(since, request.Cancellation);
+            rows.Add(new JsonObject { ["name"] = name, ["open"] = open, ["finished"] = finished });
         }
 
-        // After a restore, revisions are too large for the numbers of JavaScript.
-        return new() { ["rows"] = ViewFields.ListOf(rows), ["revision"] = $"{later.Revision}" };
+        return new() { ["rows"] = ViewFields.ListOf(rows) };
     }
 
     private static async Task<JsonObject> ListAsync(ViewRequest request)
@@ -66,34 +56,35 @@ internal static class SagaViews
                 $"The state is '{PlainText.Name(state)}'; it must be one of {string.Join(", ", SagaSearch.States)}.");
         }
 
-        var search = new SagaSearch(request.Cluster, await ReadNamesAsync(request))
+        var search = new SagaSearch(request.Sagas, await ReadNamesAsync(request))
         {
             State = state,
             Tenant = request.FindTyped("tenant"),
             Id = request.FindTyped("id"),
         };
-        var (found, next) = await search.FindAsync(
-            request.FindNumber("before") ?? 0, ViewFields.RowsMax, request.Cancellation);
-        return new() { ["rows"] = ViewFields.ListOf(found.Select(Describe)), ["next"] = next > 0 ? $"{next}" : null };
+        var (found, next) = await search.FindAsync(request.Find("before"), ViewFields.RowsMax, request.Cancellation);
+        return new() { ["rows"] = ViewFields.ListOf(found.Select(Describe)), ["next"] = next };
     }
 
     private static async Task<JsonObject> ShowAsync(ViewRequest request)
     {
         var saga = await FindAsync(request);
         var shown = Describe(saga);
-        var record = saga.Open ?? await FindLastRecordAsync(request, saga);
+        var record = saga.Whole;
         var repairs = _repairs.Where(kind => SagaRequests.FindObstacle(saga, kind) is null);
-        shown["seen"] = SeenOf(saga);
-        shown["uuid"] = saga.Open?.Uuid ?? saga.Ended?.Uuid;
+        shown["revision"] = saga.Revision;
+        shown["mayChange"] = request.MayWrite(PermissionFor(saga));
+        shown["uuid"] = saga.Record?.Uuid;
         shown["started"] = record?.At;
         shown["owner"] = saga.Owner is null ? null : PlainText.Name(saga.Owner);
         shown["input"] = record is null ? null : SagaTimeline.TextOf(record.Input);
         shown["timeline"] = ViewFields.ListOf(SagaTimeline.Of(saga));
-        shown["request"] = Describe(saga.Request);
-        shown["operator"] = Describe(saga.Operator);
+        shown["request"] = Describe(saga.Record?.Request);
+        shown["operator"] = Describe(saga.Record?.Operator);
+        shown["signals"] = ViewFields.ListOf(DescribeSignals(saga.Open));
         shown["actions"] = ViewFields.ListOf(repairs.Select(kind => kind.Command));
         shown["needsResult"] = saga.NeedsResult;
-        shown["waitsFor"] = saga.Open?.WaitingFor;
+        shown["waitsFor"] = saga.Open is { Step.TakesSignal: true, Signal: null } open ? open.WaitingFor : null;
         return shown;
     }
 
@@ -115,7 +106,15 @@ internal static class SagaViews
             throw new ViewException($"The result is '{PlainText.Name(text)}'; it must be JSON, such as {{\"a\":7}}.");
         }
 
-        var saga = await FindSeenAsync(request);
+        var saga = await FindAsync(request);
+        var id = request.ActionId;
+        if (((SagaRequest?[])[saga.Record?.Request, saga.Record?.Operator])
+            .Any(earlier => string.Equals(earlier?.Id, id, StringComparison.Ordinal)))
+        {
+            return "The request was stored before.";
+        }
+
+        RequireUnchanged(request, saga);
         var repair = kind with
         {
             By = request.Cluster.Author,
@@ -123,22 +122,30 @@ internal static class SagaViews
             At = request.Cluster.Time.GetUtcNow(),
             Call = saga.Open?.Call,
             Result = result,
+            Id = id,
         };
-        if (await new SagaRequests(request.Cluster).WriteAsync(saga, repair) is { Problem: { } problem })
+        if (await SagaRequests.WriteAsync(saga, repair) is { } problem)
         {
             throw new ViewException(problem);
         }
 
-        return saga.Owner is null
-            ? "The request is stored. No instance executes the saga now, so the next one carries it out."
-            : $"The request is stored, and {saga.Owner} carries it out.";
+        return await saga.Records.HasInstanceAsync(request.Cancellation)
+            ? "The request is stored, and an instance carries it out."
+            : "The request is stored. No instance of the application is running, so the next one carries it out.";
     }
 
     private static async Task<string> SignalAsync(ViewRequest request)
     {
-        var saga = await FindSeenAsync(request);
-        var (code, line) = await new SagaRequests(request.Cluster)
-            .SignalAsync(saga, request.Require("step"), request.FindTyped("refusal"));
+        var saga = await FindAsync(request);
+        var step = request.Require("step");
+
+        // The first signal for a step decides, so a repeated one changes nothing.
+        if (saga.Record?.Signals?.ContainsKey(step) != true)
+        {
+            RequireUnchanged(request, saga);
+        }
+
+        var (code, line) = await new SagaRequests(request.Sagas).SignalAsync(saga, step, request.FindTyped("refusal"));
         return code == 0 ? line : throw new ViewException(line);
     }
 
@@ -149,7 +156,7 @@ internal static class SagaViews
             return [Checked(name)];
         }
 
-        var names = await new SagaReader(request.Connection).ReadNamesAsync(request.Cancellation);
+        var names = await request.Sagas.ReadNamesAsync(request.Cancellation);
         return names.Count <= NamesMax
             ? names
             : throw new ViewException($"There are {names.Count} names of sagas. Enter one of them.");
@@ -162,37 +169,40 @@ internal static class SagaViews
     private static async Task<StoredSaga> FindAsync(ViewRequest request)
     {
         var (name, id) = (Checked(request.Require("name")), request.Require("id"));
-        return await new SagaReader(request.Connection).FindAsync(name, id, request.Cancellation) is [var saga]
+        return SagaKeys.IsId(id) && await request.Sagas.FindAsync(name, id, request.Cancellation) is [var saga]
             ? saga
             : throw new ViewException(
                 $"There is no saga {name} {PlainText.Name(id)}. The result of a saga is kept for a limited time.");
     }
 
-    // A decision is about one call of one saga, and an ID can be used again.
-    private static string SeenOf(StoredSaga saga) => $"{saga.Open?.Uuid}/{saga.Open?.Call}";
-
-    private static async Task<StoredSaga> FindSeenAsync(ViewRequest request)
+    private static void RequireUnchanged(ViewRequest request, StoredSaga saga)
     {
-        var saga = await FindAsync(request);
-        return string.Equals(request.Require("seen"), SeenOf(saga), StringComparison.Ordinal)
-            ? saga
-            : throw new ViewException($"{saga.Path} has continued meanwhile, so nothing was requested.");
+        if (!string.Equals(request.Require("revision"), saga.Revision, StringComparison.Ordinal))
+        {
+            throw ViewException.Conflict($"{saga.Path} has changed meanwhile, so nothing was requested.");
+        }
     }
 
-    // A result has only a hash of the input. The history of the keys has the whole record, until it is compacted.
-    private static async Task<SagaRecord?> FindLastRecordAsync(ViewRequest request, StoredSaga saga)
+    private static string PermissionFor(StoredSaga saga)
     {
-        var key = EtcdRange.Key(new SagaKeys(request.Connection.Root, saga.Name).Open + saga.Id);
-        try
+        var prefix = $"{SagaKeys.SagasOf(saga.Records.Keys.Root)}{saga.Name}/";
+        return saga.Records is SagaStore ? DeclaredName.KeyValues + prefix : prefix;
+    }
+
+    // The signals that the saga has not used yet.
+    private static IEnumerable<JsonNode> DescribeSignals(SagaRecord? open)
+    {
+        foreach (var step in open?.Steps.Skip(open.Position) ?? [])
         {
-            var read = await request.Connection.SendAsync(
-                new RangeRequest { Key = key.Begin, Revision = saga.Revision - 1 }, request.Cancellation);
-            var record = read.Kvs is [var last] ? SagaJson.ParseOpen(new EtcdKeyValue(last)) : null;
-            return string.Equals(record?.Uuid, saga.Ended?.Uuid, StringComparison.Ordinal) ? record : null;
-        }
-        catch (EtcdException failure) when (failure.Code == StatusCode.OutOfRange)
-        {
-            return null;
+            if (open is { ShownState: SagaState.Running } && open.Signals?.GetValueOrDefault(step.Name) is { } signal)
+            {
+                yield return new JsonObject
+                {
+                    ["step"] = PlainText.Name(step.Name),
+                    ["by"] = signal.By is null ? null : PlainText.Name(signal.By),
+                    ["refusal"] = signal.Refusal is null ? null : PlainText.Line(signal.Refusal),
+                };
+            }
         }
     }
 

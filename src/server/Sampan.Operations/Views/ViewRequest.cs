@@ -1,3 +1,5 @@
+using Sampan.Operations.Sagas;
+
 namespace Sampan.Operations.Views;
 
 /// <summary>A request of the console, with a connection that has the rights of its user.</summary>
@@ -10,6 +12,9 @@ internal sealed class ViewRequest(
 
     /// <summary>The connection.</summary>
     public EtcdConnection Connection => cluster.Connection;
+
+    /// <summary>The sagas, with the rights of the user.</summary>
+    public SagaReader Sagas => new(cluster, user.Keys);
 
     /// <summary>Ends the request.</summary>
     public CancellationToken Cancellation => cancellation;

@@ -1,3 +1,5 @@
+using Sampan.Persistence;
+
 namespace Sampan.Operations.Views;
 
 /// <summary>The user of a request.</summary>
@@ -5,4 +7,5 @@ namespace Sampan.Operations.Views;
 /// <param name="MayWrite">
 /// Whether the user may change all keys with a prefix. It only selects the buttons: the member checks each change.
 /// </param>
-internal sealed record ViewUser(string Name, Func<string, bool> MayWrite);
+/// <param name="Keys">The key-value store, with the rights of the user.</param>
+internal sealed record ViewUser(string Name, Func<string, bool> MayWrite, ISagaStorage Keys);

@@ -1,6 +1,7 @@
 using Sampan.Composition;
 using Sampan.Etcd.Machine;
 using Sampan.Etcd.Machine.Watches;
+using Sampan.Persistence;
 using Sampan.Receivers;
 using Sampan.Server.Discovery;
 using Sampan.Server.Endpoints;
@@ -30,8 +31,9 @@ internal sealed class AlarmPart : ServerPart, IAsyncDisposable
         var requestTimeout = member.Services.RequestTimeout;
         var logger = member.Logs.CreateLogger("Sampan.Alarms");
         _startTimestamp = time.GetTimestamp();
+        var sagas = new ClusterStorage(member.Keys);
         _roots = new WatchedRoots(
-            root => new RootAlarms(root, OriginOf(options), member.Host, requestTimeout, logger, time));
+            root => new RootAlarms(root, OriginOf(options), member.Host, sagas, requestTimeout, logger));
         var listed = options.MoreAlarmRoots ?? [];
         foreach (var root in listed.Prepend(StoreRegistry.Root).Distinct(StringComparer.Ordinal))
         {

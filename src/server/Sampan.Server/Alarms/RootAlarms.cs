@@ -3,6 +3,7 @@ using Sampan.Composition;
 using Sampan.Discovery.Server.Registry;
 using Sampan.Etcd.Machine;
 using Sampan.Etcd.Machine.Watches;
+using Sampan.Persistence;
 using Sampan.Receivers;
 using Sampan.Sending;
 using Sampan.Server.Discovery;
@@ -16,6 +17,7 @@ internal sealed class RootAlarms : IAsyncDisposable
     private readonly AlarmSender _sender;
     private readonly LostServices _lost;
     private readonly ServiceChecks _services;
+    private readonly ISagaStorage _sagas;
     private readonly TimeProvider _time;
 
     /// <summary>Creates it for the groups of a store, which can be built later.</summary>
@@ -23,11 +25,12 @@ internal sealed class RootAlarms : IAsyncDisposable
         string root,
         AlarmOrigin origin,
         StoreHost host,
+        ISagaStorage sagas,
         TimeSpan requestTimeout,
-        ILogger logger,
-        TimeProvider time)
+        ILogger logger)
     {
-        (_keys, _time) = (new AlarmKeys(root), time);
+        var time = _time = host.Time;
+        (_keys, _sagas) = (new AlarmKeys(root), sagas);
         Root = root;
 
         // Two roots can have alarms with the same name.
@@ -63,7 +66,7 @@ internal sealed class RootAlarms : IAsyncDisposable
         _lost.Start();
         return StoreJob.AsLeader(host, EtcdGroup.Id, "send alarms", term => _sender.RunAsync(
             [
-                .. createChecks(), _services, new SagaChecks(_keys, Store.ReadViewAsync, _time),
+                .. createChecks(), _services, new SagaChecks(_keys, Store.ReadViewAsync, _sagas, _time),
                 new ConfigurationChecks(_keys, Store.ReadViewAsync, _time),
                 new JobChecks(_keys, Store.ReadViewAsync, _time),
             ],

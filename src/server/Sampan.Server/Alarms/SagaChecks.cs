@@ -1,82 +1,129 @@
 using System.Globalization;
 using System.Text;
 using Sampan.Base;
+using Sampan.Earlier;
 using Sampan.Mvcc;
+using Sampan.Persistence;
+using Sampan.Plan;
+using Sampan.Records;
 using Sampan.Sending;
 
 namespace Sampan.Server.Alarms;
 
 /// <summary>
-/// Raises an alarm when sagas are open, but no instance of their program runs, and ends it when that is over. For one
-/// term of the leader.
+/// Copies the alarms of sagas from the key-value store, and raises an alarm when sagas are open, but no instance of
+/// their program runs. For one term of the leader.
 /// </summary>
-internal sealed class SagaChecks : IAlarmChecks
+/// <param name="keys">The keys of alarms.</param>
+/// <param name="readKeys">Returns a view of the etcd keys, which the checks dispose.</param>
+/// <param name="storage">The key-value store.</param>
+/// <param name="time">The clock.</param>
+internal sealed class SagaChecks(
+    AlarmKeys keys, Func<CancellationToken, Task<MvccView>> readKeys, ISagaStorage storage, TimeProvider time)
+    : IAlarmChecks
 {
-    private const string Item = "/instances";
-    private const byte Slash = (byte)'/';
-
-    // Each name costs three searches in the tree, however many sagas it has.
+    // Each name costs a few searches, however many sagas it has.
     private const int NamesMax = 10_000;
-
-    // Delays the alarm twice: until the absence is noticed, and after the minute.
-    private static readonly TimeSpan _interval = TimeSpan.FromSeconds(2);
 
     // People are told after about a minute: the checks need up to 4 seconds, and another message can delay this one.
     private static readonly TimeSpan _absence = TimeSpan.FromSeconds(55);
 
-    private readonly AlarmKeys _keys;
-    private readonly string _prefix;
-    private readonly byte[] _sagas;
-    private readonly Func<CancellationToken, Task<MvccView>> _readKeys;
-    private readonly TimeProvider _time;
-    private long? _checkedAt;
+    private readonly byte[] _sagas = Encoding.UTF8.GetBytes(SagaKeys.SagasOf(keys.Root));
+    private readonly Dictionary<string, SagaAlarmReader> _readers = new(StringComparer.Ordinal);
 
-    // The alarms of sagas that wait for an instance, with the time at which this leader noticed it.
+    // The names whose sagas wait for an instance, with the time at which this leader noticed it.
     private Dictionary<string, long> _waitingSince = new(StringComparer.Ordinal);
-
-    /// <summary>Creates the checks. The function returns a view of the keys, which they dispose.</summary>
-    public SagaChecks(AlarmKeys keys, Func<CancellationToken, Task<MvccView>> readKeys, TimeProvider time)
-    {
-        (_keys, _readKeys, _time) = (keys, readKeys, time);
-        (_prefix, _sagas) = ($"{keys.Items}sagas.", Encoding.UTF8.GetBytes($"{keys.Root}/sagas/"));
-    }
 
     /// <inheritdoc/>
     public async Task<IReadOnlyList<KeyValuePair<string, string>>> FindChangesAsync(
         IReadOnlySet<string> stored, CancellationToken cancellation)
     {
-        if (_checkedAt is { } last && _time.GetElapsedTime(last) < _interval)
+        var now = time.GetTimestamp();
+        using var view = await readKeys(cancellation).ConfigureAwait(false);
+        var changes = new List<KeyValuePair<string, string>>();
+        var waiting = new Dictionary<string, long>(StringComparer.Ordinal);
+        var unknown = new HashSet<string>(StringComparer.Ordinal);
+        foreach (var name in FindNames(view))
         {
-            return [];
+            if (Read(view, name, cancellation) is not { } found)
+            {
+                unknown.Add(name);
+                continue;
+            }
+
+            changes.AddRange(found.Items is { } items ? Compare(view, name, items, stored) : []);
+            if (found.Abandoned > 0)
+            {
+                waiting[name] = found.Abandoned;
+            }
         }
 
-        var now = _time.GetTimestamp();
-        _checkedAt = now;
-        using var view = await _readKeys(cancellation).ConfigureAwait(false);
-        var waiting = FindWaiting(view).ToDictionary(
-            saga => $"{_prefix}{saga.Name}{Item}",
-            saga => string.Create(
-                CultureInfo.InvariantCulture,
-                $"Open sagas of {saga.Name}: {saga.Open}. "
-                + $"They wait, because no instance of their program runs: start one. "
-                + $"`sampan sagas{_keys.RootOption}` lists them."),
-            StringComparer.Ordinal);
-        _waitingSince = waiting.Keys.ToDictionary(
-            key => key, key => _waitingSince.GetValueOrDefault(key, now), StringComparer.Ordinal);
-        var begun = waiting.Where(
-            pair => !stored.Contains(pair.Key) && _time.GetElapsedTime(_waitingSince[pair.Key]) >= _absence);
-        var ended = stored.Where(key => IsOwn(key) && !waiting.ContainsKey(key))
+        _waitingSince = waiting.Keys.Concat(unknown.Where(_waitingSince.ContainsKey))
+            .ToDictionary(name => name, name => _waitingSince.GetValueOrDefault(name, now), StringComparer.Ordinal);
+        var begun = waiting
+            .Where(
+                one => !stored.Contains(AbsenceOf(one.Key)) && time.GetElapsedTime(_waitingSince[one.Key]) >= _absence)
+            .Select(one => KeyValuePair.Create(AbsenceOf(one.Key), Describe(one.Key, one.Value)));
+        var ended = stored
+            .Where(key => NameOfAbsence(key) is { } name && !waiting.ContainsKey(name) && !unknown.Contains(name))
             .Select(key => KeyValuePair.Create(key, string.Empty));
-        return [.. begun, .. ended];
+        return [.. begun, .. ended, .. changes];
     }
 
-    // The name of a saga has no dot, and those of the alarms of its steps have one.
-    private bool IsOwn(string key) =>
-        key.StartsWith(_prefix, StringComparison.Ordinal) && key.EndsWith(Item, StringComparison.Ordinal)
-            && !key[_prefix.Length..].Contains('.', StringComparison.Ordinal);
+    private static long Count(MvccView view, string prefix)
+    {
+        view.Count(KeyRange.Prefix(Encoding.UTF8.GetBytes(prefix)), view.Revision, out var count);
+        return count;
+    }
 
-    // Returns the names with open sagas and without instances. Reads only the first key of each name.
-    private IEnumerable<(string Name, long Open)> FindWaiting(MvccView view)
+    private string AbsenceOf(string name) => $"{keys.ItemsOf($"sagas.{name}")}instances";
+
+    // The name of a saga has no dot, and those of the alarms of its steps have one.
+    private string? NameOfAbsence(string key) =>
+        keys.Split(key) is ({ } alarm, "instances") && alarm.Split('.') is ["sagas", var name] ? name : null;
+
+    private string Describe(string name, long open) => string.Create(
+        CultureInfo.InvariantCulture,
+        $"Open sagas of {name}: {open}. They wait, because no instance of their program runs: start one. "
+        + $"`sampan sagas{keys.RootOption}` lists them.");
+
+    // Returns null while the key-value store has not answered. Instances of version 0.4 write their alarms themselves.
+    private SagaAlarmReader.Result? Read(MvccView view, string name, CancellationToken cancellation)
+    {
+        var sagas = new SagaKeys(keys.Root, name);
+        var earlier = new EarlierKeys(sagas);
+        if (StoreAlarms.Find(view, earlier.Moved) is not EarlierKeys.Done)
+        {
+            return new(Items: null, Count(view, earlier.Instances) == 0 ? Count(view, earlier.Open) : 0);
+        }
+
+        if (!_readers.TryGetValue(name, out var reader))
+        {
+            _readers[name] = reader = new SagaAlarmReader(new SagaStore(sagas, storage, warnings: null), time);
+        }
+
+        return reader.Poll(cancellation);
+    }
+
+    // The alarm of the outbox belongs to no record, and only a person ends it.
+    private IEnumerable<KeyValuePair<string, string>> Compare(
+        MvccView view, string name, Dictionary<string, string> items, IReadOnlySet<string> stored)
+    {
+        var own = $"{keys.Items}sagas.{name}.";
+        var outbox = keys.ItemsOf(SagaAlarms.OutboxOf(new SagaKeys(keys.Root, name)));
+        var wanted = items.Select(item => KeyValuePair.Create(keys.Items + item.Key, item.Value))
+            .Where(item => IsOwn(item.Key) && keys.Split(item.Key) is not null);
+        var ended = stored.Where(key => IsOwn(key) && !items.ContainsKey(key[keys.Items.Length..]));
+        return wanted.Where(
+            item => !string.Equals(StoreAlarms.Find(view, item.Key), item.Value, StringComparison.Ordinal))
+            .Concat(ended.Select(key => KeyValuePair.Create(key, string.Empty)));
+
+        bool IsOwn(string key) =>
+            key.StartsWith(own, StringComparison.Ordinal) && !key.StartsWith(outbox, StringComparison.Ordinal);
+    }
+
+    // Reads only the first key of each name.
+    private IEnumerable<string> FindNames(MvccView view)
     {
         var end = KeyRange.Prefix(_sagas).End;
         var rest = KeyRange.Between(_sagas, end);
@@ -91,23 +138,14 @@ internal sealed class SagaChecks : IAlarmChecks
             }
 
             var key = first[0].Key;
-            var length = key.Span[_sagas.Length..].IndexOf(Slash);
+            var length = key.Span[_sagas.Length..].IndexOf((byte)'/');
             var all = length < 0 ? KeyRange.Of(key.Span) : KeyRange.Prefix(key[..(_sagas.Length + length + 1)]);
             rest = KeyRange.Between(all.End, end);
             var name = Encoding.UTF8.GetString(key.Span.Slice(_sagas.Length, Math.Max(0, length)));
-            if (length > 0 && AlarmKeys.IsName($"sagas.{name}") && IsOwn($"{_prefix}{name}{Item}")
-                && Count(view, all, "open/") is > 0 and var open
-                && Count(view, all, "instances/") == 0)
+            if (SagaKeys.IsName(name))
             {
-                yield return (name, open);
+                yield return name;
             }
         }
-    }
-
-    private static long Count(MvccView view, KeyRange saga, string part)
-    {
-        view.Count(KeyRange.Prefix((byte[])[.. saga.Start.Span, .. Encoding.UTF8.GetBytes(part)]), view.Revision,
-            out var count);
-        return count;
     }
 }

@@ -73,11 +73,10 @@ internal sealed class KeyValuePart(MemberCore member, EtcdPart etcd, QueuePart m
         {
             SendBackupAsync = backups.SendAsync,
         };
-        var keys = SampanKeyValueExtensions.KeyValues(host, etcd.Options.RequestTimeout);
         return
         [
             new GroupService(requests, rights, new UserSessions(users, host), etcd, queue, CreateGate).Build(),
-            new KvService(new KeyValueRequests(keys), rights, CreateGate()).Build(),
+            new KvService(new KeyValueRequests(member.Keys), rights, CreateGate()).Build(),
         ];
 
         WriteGate CreateGate() => new(member.Services.WaitingWrites, member.Time);

@@ -7,6 +7,9 @@ using Sampan.Grpc;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Operations;
 using Sampan.Operations.Views;
+using Sampan.Persistence;
+using Sampan.Regions;
+using Sampan.Server.KeyValues;
 using Sampan.Server.Parts;
 using Sampan.Server.Stores;
 using Sampan.Wire.Page;
@@ -121,11 +124,17 @@ internal sealed class ConsoleService(MemberCore member, EtcdPart etcd, ConsoleVi
 
         var calls = call.OpenInnerCalls();
         var invoker = new MemberInvoker((path, request, stop) => SendAsync(calls, path, request, stop));
-        return ConsoleViews.AnswerAsync(view, fields, invoker, ViewUserOf(user), member.Time, cancellation);
+        return ConsoleViews.AnswerAsync(view, fields, invoker, ViewUserOf(user, call), member.Time, cancellation);
     }
 
-    private static ViewUser ViewUserOf(AuthUser? user) => new(
-        user?.Name ?? Anonymous,
-        prefix => user is null or { IsRoot: true }
-            || user.Writes.Covers(KeyRange.Prefix(Encoding.UTF8.GetBytes(prefix))));
+    private ViewUser ViewUserOf(AuthUser? user, GrpcCall call)
+    {
+        var rights = new KeyRights(etcd.Users, member.Time);
+        return new(user?.Name ?? Anonymous, MayWrite, new ClusterStorage(member.Keys) { CheckRights = Check });
+
+        bool MayWrite(string prefix) =>
+            user is null or { IsRoot: true } || user.Writes.Covers(KeyRange.Prefix(Encoding.UTF8.GetBytes(prefix)));
+
+        void Check(KeyRange keys, bool isWrite) => rights.Check(call, [new RequestedKeys(keys, isWrite)]);
+    }
 }

@@ -13,6 +13,7 @@ using Sampan.Queue.Hosting;
 using Sampan.Regions;
 using Sampan.Server.Alarms;
 using Sampan.Server.Health;
+using Sampan.Server.KeyValues;
 using Sampan.Server.Logging;
 using Sampan.Server.Members;
 using Sampan.Server.Options;
@@ -61,13 +62,18 @@ internal sealed class MemberCore
             ComparisonInterval = options.HashInterval,
             FailsAlone = true,
         });
+        Regions.PrepareRescueAsync = (rescued, stop) => SagaRescue.MarkAsync(this, rescued, stop);
         var queue = QueuePart.OptionsOf(options, Services, new QueueLog(Logger, Time));
         Queue = new QueueStore(queue, Regions, Files, options.DataPath, Host, Time);
+        Keys = SampanKeyValueExtensions.KeyValues(Host, Services.RequestTimeout);
         Cluster = new ClusterWatch(Host, () => Regions.Replicas.State, Text.NameOf);
     }
 
     /// <summary>The regions of keys, and the placement of all regions.</summary>
     public RegionStore Regions { get; }
+
+    /// <summary>The client of the key-value store. It checks no permissions.</summary>
+    public KeyValueStore Keys { get; }
 
     /// <summary>The message queue.</summary>
     public QueueStore Queue { get; }

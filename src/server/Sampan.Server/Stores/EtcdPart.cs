@@ -41,6 +41,7 @@ internal sealed class EtcdPart : ServerPart, IRecordObserver, IDisposable
             FindDiversion = isWrite => member.Host.Disk.FindDiversion(isWrite ? DiskState.Full : DiskState.Stopped),
             GuardRemovalAsync = (id, remove, ended) => member.Cluster.Removals.RunAsync(id, remove, ended),
             GuardUsersAsync = PrepareUsersAsync,
+            FindTxnGuard = new SagaFence(member).FindGuard,
             FindProblem = () => member.KeysProblem,
             MoreGroups = [.. others.Select(group => group.Id)],
             GroupsWithAllMembers = [.. others.Where(group => group.CopiesMembers).Select(group => group.Id)],

@@ -1,6 +1,7 @@
 using System.Text;
 using Google.Protobuf;
 using Sampan.Base;
+using Sampan.Claims;
 using Sampan.Etcd.Machine.Users;
 using Sampan.Protocol.Auth;
 using static Sampan.Protocol.Auth.Permission.Types.Type;
@@ -56,7 +57,9 @@ internal static class ClaimRules
         var missing = Array.FindAll(
             claim.Name.PrefixesIn(claim.Root),
             prefix => !role.RangesFor(Write).Any(range => Covers(range, RangeOf(prefix))));
-        var isTaken = missing.Any(
+
+        // The etcd keys of a saga say who has it. Its records in the key-value store follow them.
+        var isTaken = missing.Where(prefix => !prefix.StartsWith(DeclaredName.KeyValues, StringComparison.Ordinal)).Any(
             prefix => stored.Contains(prefix, StringComparer.Ordinal) || IsOfAnother(RangeOf(prefix), claim, roles));
         if (missing.Length == 0 || (isEnabled && isTaken))
         {

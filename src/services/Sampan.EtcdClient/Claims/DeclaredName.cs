@@ -11,6 +11,9 @@ internal sealed record DeclaredName(string Kind, string Name)
     /// <summary>The kinds.</summary>
     public const string Saga = "saga", Scheduler = "scheduler", Lock = "lock";
 
+    /// <summary>Permissions name the keys of the key-value store behind this prefix.</summary>
+    public const string KeyValues = "/sampan/kv/";
+
     /// <summary>Returns the beginning of the claims of a service, or of <see cref="ClaimantOf"/>.</summary>
     public static string ClaimsOf(string root, string claimant) => $"{root}/claims/{claimant}/";
 
@@ -51,7 +54,7 @@ internal sealed record DeclaredName(string Kind, string Name)
         var start = FolderIn(root) + Escape(Name);
         return Kind switch
         {
-            Saga => [$"{start}/"],
+            Saga => [$"{start}/", $"{KeyValues}{start}/"],
             Scheduler => [$"{start}/", $"{start}%history/"],
             _ => [$"{start}/", $"{start}:"],
         };

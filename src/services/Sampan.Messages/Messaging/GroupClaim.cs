@@ -1,6 +1,5 @@
 using Grpc.Core;
 using Microsoft.Extensions.Hosting;
-using Sampan.Records;
 
 namespace Sampan.Messaging;
 
@@ -69,7 +68,8 @@ internal sealed class GroupClaim(
         foreach (var group in groups())
         {
             var prefix = $"{DefaultRoot}/environments/{group}/";
-            var claim = new EtcdTransaction().Put(prefix + SagaKeys.OwnerOf(lease), Root, revision: 0, lease);
+            var own = FormattableString.Invariant($"{prefix}{lease:x}");
+            var claim = new EtcdTransaction().Put(own, Root, revision: 0, lease);
             if (_claimedLease != lease)
             {
                 await connection.WriteAsync(claim, stop).ConfigureAwait(false);

@@ -1,5 +1,4 @@
 using Confluent.Kafka;
-using Sampan.Records;
 
 namespace Sampan.Messaging;
 
@@ -40,7 +39,7 @@ internal sealed class Handovers(QueueClient client, EtcdSharedSession shared, Ha
         foreach (var partition in partitions)
         {
             _mayExist.Add(partition);
-            var key = LockOf(partition) + SagaKeys.OwnerOf(lease);
+            var key = FormattableString.Invariant($"{LockOf(partition)}{lease:x}");
             var write = new EtcdTransaction().Put(key, Environment.MachineName, revision: 0, lease);
             await shared.Connection.WriteAsync(write, stop).ConfigureAwait(false);
         }

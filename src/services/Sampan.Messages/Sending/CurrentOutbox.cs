@@ -68,16 +68,30 @@ internal sealed class CurrentOutbox(IServiceProvider services) : IOutbox
     }
 
     /// <inheritdoc/>
-    public Task StartSagaAsync<T>(T input, string id) => AddAsync(OrdersOf<T>().Start(input, SagaStarter.Checked(id)));
+    public Task StartSagaAsync<T>(T input, string id) =>
+        StartAsync(OrdersOf<T>().Start(input, SagaStarter.Checked(id)));
 
     /// <inheritdoc/>
-    public Task SignalSagaAsync<T>(string id, string step) => AddAsync(OrdersOf<T>().Signal(id, step, refusal: null));
+    public Task SignalSagaAsync<T>(string id, string step) =>
+        SignalAsync(OrdersOf<T>().Signal(id, step, refusal: null), isOutcomeUsed: false);
+
+    /// <inheritdoc/>
+    public Task SignalSagaAsync<T, TValue>(string id, string step, TValue value) =>
+        SignalAsync(OrdersOf<T>().SignalWith(id, step, value), isOutcomeUsed: false);
+
+    /// <inheritdoc/>
+    public Task<SignalOutcome> TrySignalSagaAsync<T>(string id, string step) =>
+        SignalAsync(OrdersOf<T>().Signal(id, step, refusal: null), isOutcomeUsed: true);
+
+    /// <inheritdoc/>
+    public Task<SignalOutcome> TrySignalSagaAsync<T, TValue>(string id, string step, TValue value) =>
+        SignalAsync(OrdersOf<T>().SignalWith(id, step, value), isOutcomeUsed: true);
 
     /// <inheritdoc/>
     public Task RefuseSagaAsync<T>(string id, string step, string reason)
     {
         ArgumentException.ThrowIfNullOrWhiteSpace(reason);
-        return AddAsync(OrdersOf<T>().Signal(id, step, reason));
+        return SignalAsync(OrdersOf<T>().Signal(id, step, reason), isOutcomeUsed: false);
     }
 
     private static void RequireJoined(bool hasJoined)
@@ -134,8 +148,16 @@ internal sealed class CurrentOutbox(IServiceProvider services) : IOutbox
         attempt.Keys.Write(write);
     }
 
-    private async Task AddAsync(SagaOrder order) =>
-        RequireJoined(await services.GetRequiredService<SagaOutbox>().TryJoinAsync(order).ConfigureAwait(false));
+    private async Task StartAsync(SagaOrder order) =>
+        RequireJoined(await services.GetRequiredService<SagaOutbox>().TryStartAsync(order).ConfigureAwait(false));
+
+    private async Task<SignalOutcome> SignalAsync(SagaOrder order, bool isOutcomeUsed)
+    {
+        var outcome = await services.GetRequiredService<SagaOutbox>().TrySignalAsync(order, isOutcomeUsed)
+            .ConfigureAwait(false);
+        RequireJoined(outcome is not null);
+        return outcome.GetValueOrDefault();
+    }
 
     private SagaOrders<T> OrdersOf<T>() => services.GetService<SagaOrders<T>>() ?? throw new InvalidOperationException(
         $"No saga of this application has the input {typeof(T).Name}. Call AddSaga<{typeof(T).Name}>, or send a "

@@ -9,7 +9,7 @@ using Sampan.Steps;
 namespace Sampan.Dtm;
 
 /// <summary>Calls the branches of transactions as DTM does.</summary>
-internal sealed class DtmCalls(IHttpClientFactory clients, DtmDecisions decisions, TimeProvider time) : ISagaCalls
+internal sealed class DtmCalls(IHttpClientFactory clients, Func<DateTimeOffset> clock) : ISagaCalls
 {
     /// <summary>The first step of a message: its sender has not submitted it yet.</summary>
     public const string Prepared = "prepared";
@@ -20,9 +20,6 @@ internal sealed class DtmCalls(IHttpClientFactory clients, DtmDecisions decision
     private static readonly TimeSpan _submitTime = TimeSpan.FromSeconds(35);
 
     private static readonly TimeSpan _timeoutMax = TimeSpan.FromDays(3_650);
-
-    // Another instance can have received the decision.
-    private static readonly TimeSpan _readInterval = TimeSpan.FromSeconds(1);
 
     /// <summary>DTM's barrier answers the repeated call of an undone step with a success.</summary>
     public bool RefusesUndoneSteps => false;
@@ -50,20 +47,11 @@ internal sealed class DtmCalls(IHttpClientFactory clients, DtmDecisions decision
     public TimeSpan? CallLimitOf(SagaRecord record) => Seconds(Read(record).RequestTimeout, TimeSpan.FromDays(1));
 
     /// <inheritdoc/>
-    public async Task<CallOutcome> CallAsync(OpenSaga saga, SagaPosition at, CancellationToken stop)
+    public async Task<CallOutcome> CallAsync(SagaEntry saga, SagaPosition at, CancellationToken stop)
     {
         var step = saga.Record.Steps[at.Step].Name;
         var transaction = Read(saga.Record);
-        DtmDecision? decision;
-        try
-        {
-            decision = transaction.IsMessage ? await decisions.FindAsync(saga.Id, stop).ConfigureAwait(false) : null;
-        }
-        catch (EtcdException exception)
-        {
-            return new CallOutcome(CallResult.Unreached, exception.Message);
-        }
-
+        var decision = DtmDecisions.Find(saga.Record);
         if (step is Prepared)
         {
             return await DecideAsync(saga, transaction, decision, stop).ConfigureAwait(false);
@@ -86,9 +74,9 @@ internal sealed class DtmCalls(IHttpClientFactory clients, DtmDecisions decision
         seconds > 0 ? TimeSpan.FromSeconds(Math.Min(seconds, most.TotalSeconds)) : null;
 
     private async Task<CallOutcome> DecideAsync(
-        OpenSaga saga, DtmTransaction transaction, DtmDecision? decision, CancellationToken stop)
+        SagaEntry saga, DtmTransaction transaction, DtmDecision? decision, CancellationToken stop)
     {
-        var now = time.GetUtcNow();
+        var now = clock();
         if (decision is not null)
         {
             return !decision.IsSubmitted ? new CallOutcome(CallResult.Refused, "the sender aborted it")
@@ -96,15 +84,15 @@ internal sealed class DtmCalls(IHttpClientFactory clients, DtmDecisions decision
                 : NotDue(decision.Due - now);
         }
 
-        return now - saga.Record.At < (Seconds(transaction.TimeoutToFail, _timeoutMax) ?? _submitTime)
-            ? NotDue(_readInterval)
+        var rest = saga.Record.At + (Seconds(transaction.TimeoutToFail, _timeoutMax) ?? _submitTime) - now;
+        return rest > TimeSpan.Zero
+            ? NotDue(rest)
             : await SendAsync(
                 transaction, new Branch("00", MessageOperation), transaction.QueryPrepared, payload: null, stop)
                 .ConfigureAwait(false);
     }
 
-    private static CallOutcome NotDue(TimeSpan wait) =>
-        new(CallResult.NotDue, string.Empty) { Wait = wait < TimeSpan.FromDays(1) ? wait : TimeSpan.FromDays(1) };
+    private static CallOutcome NotDue(TimeSpan wait) => new(CallResult.NotDue, string.Empty) { Wait = wait };
 
     private async Task<CallOutcome> SendAsync(
         DtmTransaction transaction, Branch branch, string? url, string? payload, CancellationToken stop)

@@ -1,6 +1,6 @@
 namespace Sampan.Dtm;
 
-/// <summary>What the sender of a message has decided: the value of a key in the cluster.</summary>
+/// <summary>What the sender of a message has decided.</summary>
 internal sealed record DtmDecision
 {
     /// <summary>Whether the message is sent, or else forgotten.</summary>

@@ -1,6 +1,7 @@
 using System.Text.Json;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
+using Sampan.Persistence;
 using Sampan.Records;
 using Sampan.Running;
 
@@ -12,14 +13,15 @@ internal sealed class DtmRequests
     private const string Success = "SUCCESS";
 
     private readonly AllowedAddresses _allowed;
-    private readonly DtmDecisions _decisions;
     private readonly SagaStarter _starter;
     private readonly TimeProvider _time;
 
-    private DtmRequests(AllowedAddresses allowed, DtmDecisions decisions, SagaContext context, SagaHost host)
+    private DtmRequests(AllowedAddresses allowed, SagaHost host)
     {
-        (_allowed, _decisions, Host, _time) = (allowed, decisions, host, context.Time);
-        _starter = new SagaStarter(context, host);
+        _allowed = allowed;
+        _time = host.Context.Time;
+        _starter = new SagaStarter(host);
+        Host = host;
     }
 
     /// <summary>Executes the transactions in this process.</summary>
@@ -28,20 +30,11 @@ internal sealed class DtmRequests
     /// <summary>Creates it from the services of a program.</summary>
     public static DtmRequests Create(AllowedAddresses allowed, IServiceProvider provider)
     {
-        DtmDecisions? decisions = null;
-        var (context, host) = SampanSagaExtensions.CreateHost(
-            "dtm",
-            connection =>
-            {
-                decisions = new DtmDecisions(new ConnectedCluster(connection), connection.Root, connection.Time);
-                return new DtmCalls(provider.GetRequiredService<IHttpClientFactory>(), decisions, connection.Time);
-            },
-            timeLimit: Timeout.InfiniteTimeSpan,
-            keepResults: TimeSpan.FromDays(1),
-            provider);
-
-        // CreateHost has called the function.
-        return new DtmRequests(allowed, decisions!, context, host);
+        SagaHost? host = null;
+        var calls = new DtmCalls(
+            provider.GetRequiredService<IHttpClientFactory>(), () => host?.Context.Clock.Now ?? default);
+        host = SampanSagaExtensions.CreateHost("dtm", calls, Timeout.InfiniteTimeSpan, SagaStore.DefaultKeep, provider);
+        return new DtmRequests(allowed, host);
     }
 
     /// <summary>Answers requests that are not supported.</summary>
@@ -85,19 +78,20 @@ internal sealed class DtmRequests
                 Due = due,
                 BranchHeaders = transaction.Stored.BranchHeaders,
             };
-            var decision = await _decisions.DecideAsync(result.Id, submitted, http.RequestAborted)
-                .ConfigureAwait(false);
-            if (!decision.IsSubmitted)
+            if (await DecideAsync(result.Id, submitted, http.RequestAborted).ConfigureAwait(false)
+                is { IsSubmitted: false })
             {
                 return (409, "its sender has aborted it");
             }
 
             // A second start would send the message again if this process was frozen until the result expired.
-            var owner = Host.Current?.Find(result.Id);
-            owner?.Wake();
-            result = transaction.WaitResult
-                ? await _starter.WaitAsync(result.Id, owner, http.RequestAborted).ConfigureAwait(false)
-                : result;
+            if (transaction.WaitResult
+                && await FindAsync(result.Id, http.RequestAborted).ConfigureAwait(false) is { } saga)
+            {
+                result = await _starter.WaitAsync(saga, SagaStarter.IsSettled, http.RequestAborted)
+                    .ConfigureAwait(false)
+                    ?? result;
+            }
         }
 
         return result.State is SagaState.Undoing or SagaState.Undone
@@ -110,15 +104,15 @@ internal sealed class DtmRequests
     public Task AbortAsync(HttpContext http) => ExecuteAsync(http, async transaction =>
     {
         var id = transaction.Gid ?? string.Empty;
-        var open = await _starter.FindOpenAsync(id, http.RequestAborted).ConfigureAwait(false);
-        if (open?.Steps[open.Position].Name is not DtmCalls.Prepared)
+        var record = (await FindAsync(id, http.RequestAborted).ConfigureAwait(false))?.Record;
+        if (record is not { HasEnded: false, Step.Name: DtmCalls.Prepared })
         {
-            return (409, open is null ? "it has ended, or is unknown" : "it was submitted");
+            return (409, record is { HasEnded: false } ? "it was submitted" : "it has ended, or is unknown");
         }
 
-        var decision = await _decisions.DecideAsync(id, new DtmDecision(), http.RequestAborted).ConfigureAwait(false);
-        Host.Current?.Find(id)?.Wake();
-        return decision.IsSubmitted ? (409, "it was submitted") : (200, string.Empty);
+        var decision = await DecideAsync(id, new DtmDecision(), http.RequestAborted, isPreparedOnly: true)
+            .ConfigureAwait(false);
+        return decision is { IsSubmitted: false } ? (200, string.Empty) : (409, "it was submitted");
     });
 
     /// <summary>Returns the state of a transaction.</summary>
@@ -131,10 +125,10 @@ internal sealed class DtmRequests
             return;
         }
 
-        var (result, _) = await _starter.ReadAsync(id, http.RequestAborted).ConfigureAwait(false);
-        var open = await _starter.FindOpenAsync(id, http.RequestAborted).ConfigureAwait(false);
-        var isSubmitted = open?.Steps[open.Position].Name is not DtmCalls.Prepared
-            || await _decisions.FindAsync(id, http.RequestAborted).ConfigureAwait(false) is { IsSubmitted: true };
+        var record = (await FindAsync(id, http.RequestAborted).ConfigureAwait(false))?.Record;
+        var result = record is null ? null : Host.Context.ResultOf(id, record);
+        var open = record is { HasEnded: false } ? record : null;
+        var isSubmitted = open?.Step.Name is not DtmCalls.Prepared || DtmDecisions.Find(open) is { IsSubmitted: true };
         await http.Response.WriteAsJsonAsync(
             DtmStatus.Of(result, open, isSubmitted),
             DtmJson.Named.DtmQueryAnswer,
@@ -181,7 +175,26 @@ internal sealed class DtmRequests
         await AnswerAsync(http, status, message).ConfigureAwait(false);
     }
 
-    private Task<SagaResult> StartAsync(DtmTransaction transaction, bool isAwaited, CancellationToken stop)
+    private async Task<SagaEntry?> FindAsync(string id, CancellationToken stop)
+    {
+        await Host.RequireReadyAsync(stop).ConfigureAwait(false);
+        return (await Host.Context.Store.ReadAsync(id, stop).ConfigureAwait(false)).Entry;
+    }
+
+    // Returns the decision that holds; null if the message has continued without one.
+    private async Task<DtmDecision?> DecideAsync(
+        string id, DtmDecision decision, CancellationToken stop, bool isPreparedOnly = false)
+    {
+        var store = Host.Context.Store;
+        return await store.ChangeAsync(await store.ReadAsync(id, stop).ConfigureAwait(false), Decide, stop)
+            .ConfigureAwait(false);
+
+        (SagaRecord?, DtmDecision?) Decide(SagaRecord? record) => isPreparedOnly && record?.Position > 0
+            ? (null, null)
+            : DtmDecisions.Decide(record, decision, Host.Context.Clock.Now);
+    }
+
+    private async Task<SagaResult> StartAsync(DtmTransaction transaction, bool isAwaited, CancellationToken stop)
     {
         // Without an undo, the steps of a message must succeed.
         var steps = (transaction.Steps ?? []).Select((_, index) => new SagaStepRecord
@@ -194,8 +207,12 @@ internal sealed class DtmRequests
             : [.. steps];
         var input = JsonSerializer.SerializeToElement(transaction.Stored, DtmJson.Named.DtmTransaction);
         var record = SagaStarter.Describe(all, input, tenant: null, _time);
-        return isAwaited
-            ? _starter.RunAsync(record, transaction.Gid, stop)
-            : _starter.StartAsync(record, transaction.Gid, stop);
+        if (isAwaited)
+        {
+            return await _starter.RunAsync(record, transaction.Gid, stop).ConfigureAwait(false);
+        }
+
+        var saga = await _starter.StartAsync(record, transaction.Gid, isOfOutbox: false, stop).ConfigureAwait(false);
+        return Host.Context.ResultOf(saga.Id, saga.Record);
     }
 }

@@ -1,33 +1,29 @@
+using Sampan.Persistence;
+using Sampan.Plan;
 using Sampan.Records;
 using Sampan.Running;
-using Sampan.Tenants;
 
 namespace Sampan.Orders;
 
 /// <summary>
 /// Executes the starts and signals of one saga. It is a keyed service, whose key is the name of the saga. Any thread.
 /// </summary>
-internal sealed class SagaOrderRunner(SagaContext context, SagaStarter starter, EtcdConnection cluster)
+internal sealed class SagaOrderRunner(SagaHost host)
 {
-    // An application whose signals often come too late must not fill the cluster with the items of this alarm.
-    private static readonly TimeSpan _alarmTime = TimeSpan.FromDays(30);
-
     // The saga of a signal may never start, or may be forgotten already. Such rows must not fill the outbox.
     private static readonly TimeSpan _signalTime = TimeSpan.FromDays(1);
 
-    /// <summary>Sends a signal. Returns null if no saga has its ID.</summary>
-    public async Task<SignalOutcome?> SignalAsync(SagaOrder order, CancellationToken stop)
-    {
-        var tenant = Tenant.Parse(order.Tenant) is { IsUser: false } own ? own : null;
-        var found = await new TenantIds(context).FindAsync(tenant, order.ShownId, stop).ConfigureAwait(false);
-        if (found?.Uuid is not { } uuid)
-        {
-            return null;
-        }
+    private readonly SagaContext _context = host.Context;
 
-        var signal = new SagaSignal { Uuid = uuid, Refusal = order.Refusal, At = context.Time.GetUtcNow() };
-        return await new SignalSender(context.Cluster, context.Keys)
-            .SendAsync(found.Key, order.Step ?? string.Empty, signal, stop).ConfigureAwait(false);
+    /// <summary>Sends a signal.</summary>
+    /// <exception cref="ArgumentException">The saga can never use it.</exception>
+    public async Task<SignalOutcome> SignalAsync(SagaOrder order, CancellationToken stop)
+    {
+        var sent = await SendAsync(order, stop).ConfigureAwait(false);
+        return sent.Mistake is { } mistake
+            ? throw new ArgumentException(
+                $"The saga \"{PlainText.Name(order.ShownId)}\" cannot use the signal: {mistake}.", nameof(order))
+            : sent.Outcome;
     }
 
     /// <summary>
@@ -36,32 +32,65 @@ internal sealed class SagaOrderRunner(SagaContext context, SagaStarter starter, 
     /// </summary>
     public async Task ExecuteAsync(SagaOrder order, CancellationToken stop)
     {
+        host.RequireNoObstacle();
         var problem = order.Start is { } record
             ? await StartAsync(record, order.Id, stop).ConfigureAwait(false)
-            : Explain(order, await SignalAsync(order, stop).ConfigureAwait(false));
+            : Explain(order, await SendAsync(order, stop).ConfigureAwait(false));
         if (problem is null)
         {
             return;
         }
 
-        var tenant = Tenant.Parse(order.Start?.Tenant ?? order.Tenant);
-        var id = tenant is { IsUser: false } ? TenantIds.FullIdOf(order.ShownId, tenant) : order.ShownId;
-        Running.Log.OrderRejected(context.Logger, order.Name, PlainText.Name(id), problem);
-        var key = new AlarmKeys(cluster.Root).ItemsOf(SagaAlarms.OutboxOf(context.Keys)) + id;
-        var lease = await cluster.GrantLeaseAsync(_alarmTime, stop).ConfigureAwait(false);
+        var tenant = TenantIds.OwnerOf(order.Start?.Tenant ?? order.Tenant);
+        var id = tenant is null ? order.ShownId : TenantIds.FullIdOf(order.ShownId, tenant);
+        Running.Log.OrderRejected(_context.Logger, order.Name, PlainText.Name(id), problem);
         var text = $"A transaction has committed, but {problem} (saga {id}). Compare the saga with your data.";
-        await new ClusterAlarms(cluster).ChangeAsync(key, text, stop, lease).ConfigureAwait(false);
+        await _context.Environment.Cluster.RaiseAsync(SagaAlarms.OutboxOf(_context.Keys), id, text, stop)
+            .ConfigureAwait(false);
     }
 
-    private string? Explain(SagaOrder order, SignalOutcome? outcome) => outcome switch
+    private async Task<Sent> SendAsync(SagaOrder order, CancellationToken stop)
     {
-        null when context.Time.GetUtcNow() - order.At > _signalTime =>
+        await host.RequireReadyAsync(stop).ConfigureAwait(false);
+        var found = await TenantIds.FindAsync(_context.Store, TenantIds.OwnerOf(order.Tenant), order.ShownId, stop)
+            .ConfigureAwait(false);
+        return await _context.Store.ChangeAsync(found?.AsFound ?? FoundSaga.Absent(order.ShownId), Decide, stop)
+            .ConfigureAwait(false);
+
+        (SagaRecord?, Sent) Decide(SagaRecord? record)
+        {
+            // The transaction of the signal has seen a start that is still to replace this saga.
+            var awaitsStart = record is null || (order.Uuid is { } uuid && StartRules.IsGivenUp(record)
+                && !record.HasStart(uuid) && !record.HasReplaced(uuid));
+            if (record is null || awaitsStart)
+            {
+                return (null, new Sent(SignalOutcome.NotFound) { AwaitsStart = true });
+            }
+
+            var step = order.Step ?? string.Empty;
+            var (next, outcome) = ChangeRules.Signal(record, step, order.Signal, _context.Clock.Now);
+            if (next is not null && ChangeRules.FindMistake(record, step, order.Signal) is { } mistake)
+            {
+                return (null, new Sent(outcome) { Mistake = mistake });
+            }
+
+            return (next, new Sent(outcome) { IsGivenUp = StartRules.IsGivenUp(record) });
+        }
+    }
+
+    private string? Explain(SagaOrder order, Sent sent) => sent switch
+    {
+        { AwaitsStart: true } when _context.Time.GetUtcNow() - order.At > _signalTime =>
             $"its signal for {order.Step} has found no saga for a day",
-        null => throw new InvalidOperationException(
+        { AwaitsStart: true } => throw new InvalidOperationException(
             $"its signal waits for the saga \"{PlainText.Name(order.ShownId)}\", which does not exist"),
-        SignalOutcome.Accepted => null,
-        SignalOutcome.Conflict => $"its signal for {order.Step} contradicts an earlier signal",
-        SignalOutcome.TooLate => $"the saga no longer waits for its signal for {order.Step}",
+        { Mistake: { } mistake } => $"the saga cannot use its signal: {mistake}",
+        { Outcome: SignalOutcome.Accepted } => null,
+        { Outcome: SignalOutcome.Conflict } => $"its signal for {order.Step} contradicts an earlier signal",
+
+        // The refusal has what it wanted.
+        { Outcome: SignalOutcome.TooLate, IsGivenUp: true } when order.Refusal is not null => null,
+        { Outcome: SignalOutcome.TooLate } => $"the saga no longer waits for its signal for {order.Step}",
         _ => $"its signal is for the step {order.Step}, which this saga does not have",
     };
 
@@ -69,13 +98,22 @@ internal sealed class SagaOrderRunner(SagaContext context, SagaStarter starter, 
     {
         try
         {
-            // The time limit of the saga must not expire while its row waits for the cluster.
-            await starter.StartAsync(record with { At = context.Time.GetUtcNow() }, id, stop).ConfigureAwait(false);
+            await new SagaStarter(host).StartAsync(record, id, isOfOutbox: true, stop).ConfigureAwait(false);
             return null;
         }
         catch (SagaConflictException)
         {
             return "its saga was not started, because another saga has the ID";
         }
+    }
+
+    // What has happened to a signal.
+    private sealed record Sent(SignalOutcome Outcome)
+    {
+        public bool AwaitsStart { get; init; }
+
+        public bool IsGivenUp { get; init; }
+
+        public string? Mistake { get; init; }
     }
 }

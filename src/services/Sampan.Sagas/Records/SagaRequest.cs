@@ -46,7 +46,6 @@ internal sealed record SagaRequest
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool Refused { get; init; }
 
-    /// <summary>The revision of the request's key.</summary>
-    [JsonIgnore]
-    public long Revision { get; init; }
+    /// <summary>Identifies the operator's action, so that its retry happens once.</summary>
+    public string? Id { get; init; }
 }

@@ -1,11 +1,12 @@
+using System.Text.Json;
 using System.Text.Json.Serialization;
 
 namespace Sampan.Records;
 
-/// <summary>A signal. It has a key of its own until the owner moves it into the record of the saga.</summary>
+/// <summary>The signal for a step.</summary>
 internal sealed record SagaSignal
 {
-    /// <summary>The saga. A later saga with the same ID ignores the signal.</summary>
+    /// <summary>The saga that the sender means; empty if it does not know that.</summary>
     [JsonRequired]
     public string Uuid { get; init; } = string.Empty;
 
@@ -17,4 +18,13 @@ internal sealed record SagaSignal
 
     /// <summary>When it was sent.</summary>
     public DateTimeOffset At { get; init; }
+
+    /// <summary>Its value, until that becomes the result of the step.</summary>
+    public JsonElement? Value { get; init; }
+
+    /// <summary>Whether another signal decides the same.</summary>
+    public bool AgreesWith(SagaSignal other) => (Refusal is null) == (other.Refusal is null)
+        && string.Equals(HashOf(Value), HashOf(other.Value), StringComparison.Ordinal);
+
+    private static string? HashOf(JsonElement? value) => value is { } known ? InputValues.HashOf(known) : null;
 }

@@ -28,6 +28,18 @@ internal sealed record SagaStepRecord
     /// <summary>How long the step waits for its signal; null if the step is a call.</summary>
     public TimeSpan? Wait { get; init; }
 
+    /// <summary>Whether the wait takes no signal, and only lets its time pass.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool Delay { get; init; }
+
+    /// <summary>Whether the saga continues after the timeout of the wait.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool Continues { get; init; }
+
+    /// <summary>Whether the step waits for a signal.</summary>
+    [JsonIgnore]
+    public bool TakesSignal => Wait is not null && !Delay;
+
     /// <summary>Whether this is the last step, which also runs after the other steps were undone.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool Finally { get; init; }

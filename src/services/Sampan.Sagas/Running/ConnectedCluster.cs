@@ -1,35 +1,36 @@
+using System.Collections.Concurrent;
+using Sampan.Earlier;
+using Sampan.Persistence;
+
 namespace Sampan.Running;
 
-/// <summary>The requests by the connection of the program.</summary>
+/// <summary>The etcd keys of the application's cluster.</summary>
 internal sealed class ConnectedCluster(EtcdConnection connection) : ISagaCluster
 {
-    /// <summary>
-    /// How many sagas are read at a time. Each can have an input of 64 KB, and a member has 5 seconds for an answer.
-    /// </summary>
-    public const int PageKeysMax = 500;
+    // An application whose signals often come too late must not fill the cluster with the items of its alarm.
+    private static readonly TimeSpan _alarmTime = TimeSpan.FromDays(30);
 
-    /// <summary>The session that owns the sagas which are written; null for other writes.</summary>
-    public EtcdSession? Session { get; init; }
+    private readonly ConcurrentDictionary<SagaStore, SagaMigration> _migrations = new();
 
-    /// <inheritdoc/>
-    public Task<EtcdKeys> ReadAsync(EtcdRange range, CancellationToken stop) =>
-        connection.ReadAsync(range, PageKeysMax, connection.Limits, stop);
+    /// <summary>Returns the key that changes when the cluster is restored from a backup.</summary>
+    public static string RestoredKeyOf(string root) => $"{root}/restored";
 
     /// <inheritdoc/>
-    public async Task<EtcdTransactionResult> WriteAsync(EtcdTransaction transaction, CancellationToken stop)
+    public Task<string?> TryMigrateAsync(SagaStore store, CancellationToken stop) =>
+        _migrations.GetOrAdd(store, key => new SagaMigration(connection, key)).TryRunAsync(stop);
+
+    /// <inheritdoc/>
+    public async Task<string?> ReadRestoredAsync(CancellationToken stop)
     {
-        try
-        {
-            return await connection.CommitAsync(transaction, stop).ConfigureAwait(false);
-        }
-        catch (EtcdException exception) when (exception.Message is "etcdserver: user name is empty")
-        {
-            // Renewals of a lease need no user. The instance would keep its sagas, and could never continue them.
-            Session?.Lose("the cluster now requires a user; set UserName and Password");
-            throw;
-        }
+        var key = RestoredKeyOf(connection.Root);
+        return (await connection.ReadAsync(EtcdRange.Key(key), stop).ConfigureAwait(false)).Find(key)?.Text;
     }
 
     /// <inheritdoc/>
-    public Task<long> GrantLeaseAsync(TimeSpan ttl, CancellationToken stop) => connection.GrantLeaseAsync(ttl, stop);
+    public async Task RaiseAsync(string alarm, string item, string text, CancellationToken stop)
+    {
+        var key = new AlarmKeys(connection.Root).ItemsOf(alarm) + item;
+        var lease = await connection.GrantLeaseAsync(_alarmTime, stop).ConfigureAwait(false);
+        await new ClusterAlarms(connection).ChangeAsync(key, text, stop, lease).ConfigureAwait(false);
+    }
 }

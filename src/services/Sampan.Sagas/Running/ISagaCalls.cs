@@ -10,9 +10,6 @@ internal interface ISagaCalls
     /// <summary>The options with which results are read; null for the defaults.</summary>
     JsonSerializerOptions? Json => null;
 
-    /// <summary>Whether a step waits for a signal.</summary>
-    bool HasWaits => false;
-
     /// <summary>Whether <see cref="CallOutcome.AfterLostAnswer"/> applies. DTM has rules of its own.</summary>
     bool DoubtsRefusedRetries => false;
 
@@ -42,5 +39,5 @@ internal interface ISagaCalls
     /// <summary>
     /// Calls a step or its undo once. Only throws if <paramref name="stop"/> was canceled.
     /// </summary>
-    Task<CallOutcome> CallAsync(OpenSaga saga, SagaPosition at, CancellationToken stop);
+    Task<CallOutcome> CallAsync(SagaEntry saga, SagaPosition at, CancellationToken stop);
 }

@@ -1,14 +1,18 @@
+using Sampan.Persistence;
+
 namespace Sampan.Running;
 
-/// <summary>The requests that sagas make to the cluster.</summary>
+/// <summary>What sagas need of the etcd keys. The methods throw an <see cref="EtcdException"/>. Any thread.</summary>
 internal interface ISagaCluster
 {
-    /// <summary>Reads keys.</summary>
-    Task<EtcdKeys> ReadAsync(EtcdRange range, CancellationToken stop);
+    /// <summary>
+    /// Moves the sagas of version 0.4 into a store. Returns why that must wait; null when it is done.
+    /// </summary>
+    Task<string?> TryMigrateAsync(SagaStore store, CancellationToken stop);
 
-    /// <summary>Changes keys together.</summary>
-    Task<EtcdTransactionResult> WriteAsync(EtcdTransaction transaction, CancellationToken stop);
+    /// <summary>Returns the mark of the last restore; null if there was none.</summary>
+    Task<string?> ReadRestoredAsync(CancellationToken stop);
 
-    /// <summary>Creates a lease that is not renewed.</summary>
-    Task<long> GrantLeaseAsync(TimeSpan ttl, CancellationToken stop);
+    /// <summary>Adds an item to an alarm that belongs to no record.</summary>
+    Task RaiseAsync(string alarm, string item, string text, CancellationToken stop);
 }

@@ -20,7 +20,7 @@ internal static partial class Log
     [LoggerMessage(20004, LogLevel.Warning, "no running version can continue the saga {Saga} {Id}: {Reason}")]
     public static partial void Unknown(ILogger logger, string saga, string id, string reason);
 
-    [LoggerMessage(20005, LogLevel.Error, "the saga {Saga} {Id} has failed here, and is started again")]
+    [LoggerMessage(20005, LogLevel.Error, "the saga {Saga} {Id} has failed here, and continues after its claim")]
     public static partial void OwnerFailed(ILogger logger, string saga, string id, Exception exception);
 
     [LoggerMessage(20006, LogLevel.Warning, "{By} cannot {Action} the saga {Saga} {Id} now")]
@@ -32,12 +32,8 @@ internal static partial class Log
     [LoggerMessage(20010, LogLevel.Warning, "the result of a step loses {Loss}")]
     public static partial void PartialResult(ILogger logger, string loss);
 
-    [LoggerMessage(
-        20011,
-        LogLevel.Warning,
-        "an unanswered request can still start a saga {Saga}, because its fence is not stored. If this lasts longer "
-        + "than KeepResults, a saga that was retried with the same ID can run twice: {Reason}")]
-    public static partial void StartUnfenced(ILogger logger, string saga, string reason);
+    [LoggerMessage(20016, LogLevel.Warning, "this instance cannot use the saga {Saga} yet: {Reason}")]
+    public static partial void NotReady(ILogger logger, string saga, string reason);
 
     [LoggerMessage(
         20012, LogLevel.Warning, "the saga {Saga} {Id} began before these steps were added, so it skips them: {Steps}")]
@@ -52,6 +48,6 @@ internal static partial class Log
     [LoggerMessage(20015, LogLevel.Warning, "the start or signal of a saga waits in {Key}: {Reason}")]
     public static partial void OrderWaits(ILogger logger, string key, string reason);
 
-    [LoggerMessage(20007, LogLevel.Warning, "the instances of the saga {Saga} are not known: {Reason}")]
-    public static partial void TakeoverFailed(ILogger logger, string saga, string reason);
+    [LoggerMessage(20007, LogLevel.Warning, "due sagas {Saga} cannot be claimed: {Reason}")]
+    public static partial void ClaimFailed(ILogger logger, string saga, string reason);
 }

@@ -1,299 +1,329 @@
+using Grpc.Core;
 using Microsoft.Extensions.Hosting;
 using Sampan.Connections;
-using Sampan.Records;
+using Sampan.Persistence;
 
 namespace Sampan.Running;
 
 /// <summary>
-/// Executes the sagas with one name in this process: its own, and those of instances that have ended. Any thread.
+/// Runs the sagas with one name in this process: it finds those that are due, and claims them. Any thread.
 /// </summary>
 internal sealed class SagaHost : IHostedService, IAsyncDisposable
 {
-    // Until then, another instance that was chosen for a saga can take it.
-    private static readonly TimeSpan _timeForOthers = TimeSpan.FromSeconds(1);
+    private const int FailingMax = 1000;
+    private const int ClockReadingsMax = 5;
 
-    // How long callers wait for the first session.
+    // How long callers wait until the instance is ready: briefly if something prevents that, and longer for a first
+    // attempt, which may create the key-value store or move sagas.
     private static readonly TimeSpan _startLimit = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan _firstAttemptLimit = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan _beatInterval = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan _runnerLife = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan _clockErrorMax = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan _leaveTime = TimeSpan.FromSeconds(2);
 
-    private readonly SagaContext _context;
-    private readonly EtcdSharedSession _shared;
-    private readonly AlarmKeys _alarms;
+    // Under load, each answer of the watch then has many keys.
+    private static readonly TimeSpan _watchInterval = TimeSpan.FromMilliseconds(25);
+
     private readonly BackgroundLoops _loops;
+    private readonly CancellationTokenSource _ending = new();
+    private readonly CancellationTokenSource _lost = new();
+    private readonly TaskCompletionSource _ready = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly Signal _reconnected;
 
     // Guards the fields below.
     private readonly Lock _gate = new();
-    private SagaSession? _current;
-    private EtcdKeys? _requests;
-    private EtcdKeys? _signals;
     private string? _failure;
-    private TaskCompletionSource<SagaSession> _next = NewSession();
+    private int _failing;
 
-    /// <summary>Creates it for the session of the process.</summary>
-    public SagaHost(SagaContext context, EtcdSharedSession shared)
+    /// <summary>Creates it. Nothing runs before its start.</summary>
+    public SagaHost(SagaContext context)
     {
-        (_context, _shared) = (context, shared);
-        _alarms = new AlarmKeys(shared.Connection.Root);
-        _loops = new BackgroundLoops(context.Time, context.Logger);
+        Context = context;
+        Running = new RunningSagas(context, _ending.Token, _lost.Token);
+        Due = new DueSagas(context, Running);
+        _loops = new BackgroundLoops(context.Time, context.Logger, _ending.Token);
+        _reconnected = new Signal(context.Time);
     }
 
-    /// <summary>The session whose sagas this process executes; null while there is none.</summary>
-    public SagaSession? Current
+    /// <summary>What all sagas with this name share.</summary>
+    public SagaContext Context { get; }
+
+    /// <summary>The sagas that this instance has claimed.</summary>
+    public RunningSagas Running { get; }
+
+    /// <summary>Finds the sagas that are due.</summary>
+    public DueSagas Due { get; }
+
+    /// <summary>The sagas of all instances that have an alarm, up to a limit.</summary>
+    public int Failing
     {
         get
         {
             lock (_gate)
             {
-                return _current;
+                return _failing;
             }
         }
     }
+
+    private string? Failure
+    {
+        get
+        {
+            lock (_gate)
+            {
+                return _failure;
+            }
+        }
+    }
+
+    private ISagaStorage Storage => Context.Store.Storage;
 
     /// <inheritdoc/>
     public Task StartAsync(CancellationToken cancellationToken)
     {
-        _ = _loops.Start($"sagas {_context.Keys.Name}", RunAsync);
-        _ = _loops.Start($"requests for sagas {_context.Keys.Name}", FollowRequestsAsync);
-        if (_context.Calls.HasWaits)
-        {
-            _ = _loops.Start($"signals for sagas {_context.Keys.Name}", FollowSignalsAsync);
-        }
-
+        _ = _loops.Start($"start of the sagas {Context.Keys.Name}", PrepareAsync);
         return Task.CompletedTask;
     }
+
+    /// <summary>Accepts calls without any loop in the background. The caller then drives <see cref="Due"/>.</summary>
+    public void StartWithoutLoops() => _ready.TrySetResult();
 
     /// <inheritdoc/>
     public async Task StopAsync(CancellationToken cancellationToken)
     {
-        if (Current is { } session)
+        await EndLoopsAsync().ConfigureAwait(false);
+        await Running.Owners.WhenIdleAsync().WaitAsync(cancellationToken)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await DisposeAsync().ConfigureAwait(false);
+        if (_ready.Task.IsCompleted)
         {
-            await session.EndAsync(cancellationToken).ConfigureAwait(false);
+            // Without an answer, the key expires.
+            using var limit = new CancellationTokenSource(_leaveTime, Context.Time);
+            await ((Task)Storage.WriteAsync([KeyOperation.Delete(Context.RunnerKey)], limit.Token))
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
-
-        await _loops.DisposeAsync().ConfigureAwait(false);
     }
 
     /// <inheritdoc/>
-    public ValueTask DisposeAsync() => _loops.DisposeAsync();
-
-    /// <summary>Returns the current session. Waits until the cluster has accepted one.</summary>
-    /// <exception cref="EtcdException">The cluster does not answer.</exception>
-    public async Task<SagaSession> SessionAsync(CancellationToken stop)
+    public async ValueTask DisposeAsync()
     {
-        Task<SagaSession> session;
-        lock (_gate)
-        {
-            session = _next.Task;
-        }
+        await EndLoopsAsync().ConfigureAwait(false);
+        await _lost.CancelAsync().ConfigureAwait(false);
+        await Running.Owners.WhenIdleAsync().ConfigureAwait(false);
+        Context.Waiters.WakeAll();
+    }
 
-        try
+    /// <summary>
+    /// Returns when the sagas are in the key-value store, and this instance knows the cluster's time.
+    /// </summary>
+    /// <exception cref="EtcdException">That takes too long. The caller can retry.</exception>
+    public async ValueTask RequireReadyAsync(CancellationToken stop)
+    {
+        for (var waited = TimeSpan.Zero; !_ready.Task.IsCompleted; waited += _startLimit)
         {
-            return await session.WaitAsync(_startLimit, _context.Time, stop).ConfigureAwait(false);
+            stop.ThrowIfCancellationRequested();
+            if (waited >= (Failure is null ? _firstAttemptLimit : _startLimit))
+            {
+                throw NotReady();
+            }
+
+            await _ready.Task.WaitAsync(_startLimit, Context.Time, stop)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
-        catch (TimeoutException exception)
+    }
+
+    /// <summary>
+    /// Throws at once if something is known to prevent the start. A relay must not wait for that, because it would keep
+    /// the outbox from instances that can execute its rows.
+    /// </summary>
+    public void RequireNoObstacle()
+    {
+        if (!_ready.Task.IsCompleted && Failure is not null)
         {
-            string reason;
+            throw NotReady();
+        }
+    }
+
+    /// <summary>Throws if no watch would wake a caller that waits for a saga.</summary>
+    public void RequireWatching()
+    {
+        if (_lost.IsCancellationRequested)
+        {
+            throw new EtcdException(
+                $"This instance has stopped. The saga \"{Context.Keys.Name}\" continues on another one.",
+                StatusCode.Unavailable);
+        }
+    }
+
+    private EtcdException NotReady() => new(
+        $"This instance cannot use the saga \"{Context.Keys.Name}\" yet: "
+        + (Failure ?? "its host has not started, or the cluster is slow."),
+        StatusCode.Unavailable);
+
+    private async Task EndLoopsAsync()
+    {
+        await _ending.CancelAsync().ConfigureAwait(false);
+        await _loops.DisposeAsync().ConfigureAwait(false);
+        await Due.Reads.WhenIdleAsync().ConfigureAwait(false);
+    }
+
+    private async Task PrepareAsync(CancellationToken stop)
+    {
+        var delay = new RetryDelay(Context.Time);
+        while (await TryPrepareAsync(stop).ConfigureAwait(false) is { } reason)
+        {
             lock (_gate)
             {
-                reason = _failure ?? "does its host run?";
+                if (!string.Equals(_failure, reason, StringComparison.Ordinal))
+                {
+                    Log.NotReady(Context.Logger, Context.Keys.Name, reason);
+                }
+
+                _failure = reason;
             }
 
-            throw new EtcdException(
-                $"This instance cannot execute the saga \"{_context.Keys.Name}\" yet: {reason}", exception);
+            await delay.WaitAsync(stop).ConfigureAwait(false);
+        }
+
+        var name = Context.Keys.Name;
+        _ = _loops.Start($"watch of the sagas {name}", ended => RetryAsync(WatchAsync, ended));
+        _ = _loops.Start($"due sagas {name}", ClaimAsync);
+        _ = _loops.Start($"instance of the sagas {name}", ended => RetryAsync(BeatAsync, ended));
+        _ = _loops.Start($"restored sagas {name}", ended => RetryAsync(FollowRestoresAsync, ended));
+        _ready.TrySetResult();
+    }
+
+    // Returns why the instance is not ready.
+    private async Task<string?> TryPrepareAsync(CancellationToken stop)
+    {
+        try
+        {
+            // The migration cannot be reversed, so it needs a cluster in which this version can run the sagas.
+            await Storage.WatchAsync(Context.Keys.Buckets, stop).FirstAsync(stop).ConfigureAwait(false);
+        }
+        catch (EtcdException failure)
+        {
+            return failure.Code == StatusCode.PermissionDenied
+                ? failure.Message
+                : $"it needs the key-value store of Sampan 0.5 or later. {failure.Message}";
+        }
+
+        try
+        {
+            await LearnTimeAsync(stop).ConfigureAwait(false);
+            var obstacle = await Context.Environment.Cluster.TryMigrateAsync(Context.Store, stop).ConfigureAwait(false);
+            await Context.ReadRestoredAsync(stop).ConfigureAwait(false);
+            return obstacle;
+        }
+        catch (EtcdException failure)
+        {
+            return failure.Message;
         }
     }
 
-    private static TaskCompletionSource<SagaSession> NewSession() =>
-        new(TaskCreationOptions.RunContinuationsAsynchronously);
-
-    private async Task RunAsync(CancellationToken stop)
+    private async Task RetryAsync(Func<CancellationToken, Task> loop, CancellationToken stop)
     {
-        var delay = new RetryDelay(_context.Time);
+        var delay = new RetryDelay(Context.Time);
         while (true)
         {
+            var begin = Context.Time.GetTimestamp();
             try
             {
-                var lease = await _shared.GetAsync(stop).ConfigureAwait(false);
+                await loop(stop).ConfigureAwait(false);
+            }
+            catch (EtcdException failure)
+            {
+                Log.ClusterMissing(Context.Logger, Context.Keys.Name, failure.Message);
+            }
+
+            if (Context.Time.GetElapsedTime(begin) > _beatInterval)
+            {
                 delay.Reset();
-                using var ended = CancellationTokenSource.CreateLinkedTokenSource(lease.Lost, stop);
-                await RunAsync(lease, ended.Token).ConfigureAwait(false);
             }
-            catch (OperationCanceledException) when (!stop.IsCancellationRequested)
-            {
-                // The session is lost.
-            }
-            catch (EtcdException exception)
-            {
-                Log.ClusterMissing(_context.Logger, _context.Keys.Name, exception.Message);
-                lock (_gate)
-                {
-                    _failure = exception.Message;
-                }
 
-                await delay.WaitAsync(stop).ConfigureAwait(false);
-            }
+            await delay.WaitAsync(stop).ConfigureAwait(false);
         }
     }
 
-    private async Task RunAsync(EtcdSession lease, CancellationToken ended)
+    private async Task WatchAsync(CancellationToken stop)
     {
-        var context = _context with { Cluster = new ConnectedCluster(_shared.Connection) { Session = lease } };
-        var session = await SagaSession.OpenAsync(context, _alarms, lease.LeaseId, lease.NextNumber(), ended)
-            .ConfigureAwait(false);
-        try
+        await foreach (var changed in Storage.WatchAsync(Context.Keys.Buckets, stop).ConfigureAwait(false))
         {
-            Publish(session);
-            await FollowInstancesAsync(session, ended).ConfigureAwait(false);
-        }
-        finally
-        {
-            Withdraw();
-            await session.DisposeAsync().ConfigureAwait(false);
-            if (!lease.IsLost)
+            if (Due.Note(changed))
             {
-                await DeleteAsync($"{_context.Keys.Instances}{session.Id}").ConfigureAwait(false);
-            }
-        }
-    }
-
-    private async Task FollowInstancesAsync(SagaSession session, CancellationToken ended)
-    {
-        var cache = new KeyRangeCache(_shared.Connection, EtcdRange.Prefix(_context.Keys.Instances));
-        await using (cache.ConfigureAwait(false))
-        {
-            IReadOnlyCollection<string> instances = [session.Id];
-            var changed = cache.ReadNextAsync(ended);
-            var orphaned = session.Orphaned.WaitAsync(ended);
-
-            // The delay before the next takeover; null if none is needed. It can end before the wait for it begins.
-            Task? later = null;
-            while (!session.IsOutdated)
-            {
-                await (later is null ? Task.WhenAny(changed, orphaned) : Task.WhenAny(changed, orphaned, later))
-                    .ConfigureAwait(false);
-                ended.ThrowIfCancellationRequested();
-                if (orphaned.IsCompleted)
-                {
-                    // Not at once, because the reason can be one that remains for a moment.
-                    orphaned = session.Orphaned.WaitAsync(ended);
-                    later ??= Task.Delay(_timeForOthers, _context.Time, ended);
-                    continue;
-                }
-
-                var isLast = !changed.IsCompleted;
-                if (changed.IsCompleted)
-                {
-                    var update = await changed.ConfigureAwait(false);
-                    instances = [.. update.Keys.All.Keys.Select(key => key[_context.Keys.Instances.Length..])];
-                    if (!session.IsRegistered(update.Keys))
-                    {
-                        // The key was deleted or replaced, so the records of this session can no longer change.
-                        return;
-                    }
-
-                    changed = cache.ReadNextAsync(ended);
-                }
-
-                later = await TryTakeOverAsync(session, instances, isLast).ConfigureAwait(false)
-                    ? null
-                    : Task.Delay(_timeForOthers, _context.Time, ended);
-            }
-        }
-    }
-
-    private async Task<bool> TryTakeOverAsync(
-        SagaSession session, IReadOnlyCollection<string> instances, bool isLast)
-    {
-        try
-        {
-            return await session.TakeOverAsync(instances, isLast).ConfigureAwait(false);
-        }
-        catch (EtcdException exception)
-        {
-            Log.TakeoverFailed(_context.Logger, _context.Keys.Name, exception.Message);
-            return false;
-        }
-    }
-
-    private async Task FollowRequestsAsync(CancellationToken stop)
-    {
-        var cache = new KeyRangeCache(_shared.Connection, EtcdRange.Prefix(_context.Keys.Requests));
-        await using (cache.ConfigureAwait(false))
-        {
-            while (true)
-            {
-                var update = await cache.ReadNextAsync(stop).ConfigureAwait(false);
-                SagaSession? session;
-                lock (_gate)
-                {
-                    _requests = update.Keys;
-                    session = _current;
-                }
-
-                session?.Follow(update.Keys);
-            }
-        }
-    }
-
-    private async Task FollowSignalsAsync(CancellationToken stop)
-    {
-        var cache = new KeyRangeCache(_shared.Connection, EtcdRange.Prefix(_context.Keys.Signals));
-        await using (cache.ConfigureAwait(false))
-        {
-            while (true)
-            {
-                var update = await cache.ReadNextAsync(stop).ConfigureAwait(false);
-                lock (_gate)
-                {
-                    _signals = update.Keys;
-                    _current?.FollowSignals(update.Keys);
-                }
-            }
-        }
-    }
-
-    private void Publish(SagaSession session)
-    {
-        lock (_gate)
-        {
-            _current = session;
-            if (_requests is not null)
-            {
-                session.Follow(_requests);
+                Context.Waiters.WakeAll();
+                _reconnected.Set();
             }
 
-            if (_signals is not null)
-            {
-                session.FollowSignals(_signals);
-            }
-
-            _failure = null;
-            _next.TrySetResult(session);
+            await Task.Delay(_watchInterval, Context.Time, stop).ConfigureAwait(false);
         }
     }
 
-    private void Withdraw()
+    private async Task ClaimAsync(CancellationToken stop)
     {
-        lock (_gate)
+        while (true)
         {
-            (_current, _next) = (null, NewSession());
+            // Timers ignore fractions of a millisecond, and the clock can be corrected meanwhile.
+            var rest = Due.Begin(stop) - Context.Clock.Now ?? _beatInterval;
+            var delay = Math.Clamp(Math.Ceiling(rest.TotalMilliseconds), 1, _beatInterval.TotalMilliseconds);
+            await Context.Schedule.Changed.WaitAsync(TimeSpan.FromMilliseconds(delay), stop).ConfigureAwait(false);
         }
     }
 
-    // Others take over at once. Without an answer, they do so when the lease ends, or the next session begins.
-    private async Task DeleteAsync(string key)
+    private async Task BeatAsync(CancellationToken stop)
     {
-        try
+        while (true)
         {
-            await _context.Cluster.WriteAsync(new EtcdTransaction().Delete(EtcdRange.Key(key)), CancellationToken.None)
+            await Task.Delay(_beatInterval, Context.Time, stop).ConfigureAwait(false);
+            await RegisterAsync(stop).ConfigureAwait(false);
+            var alarms = await Storage.ScanAsync(KeySpan.Prefix(Context.Keys.Alarms), FailingMax, isBack: false, stop)
                 .ConfigureAwait(false);
+            lock (_gate)
+            {
+                _failing = alarms.Count;
+            }
         }
-        catch (EtcdException exception)
+    }
+
+    // A slow request leaves a wrong clock wrong by its duration, and waits would then time out early by that much.
+    private async Task LearnTimeAsync(CancellationToken stop)
+    {
+        for (var reading = 0; reading < ClockReadingsMax; reading++)
         {
-            Log.TakeoverFailed(_context.Logger, _context.Keys.Name, exception.Message);
+            if (await RegisterAsync(stop).ConfigureAwait(false) <= _clockErrorMax)
+            {
+                return;
+            }
         }
-        catch (ObjectDisposedException)
+    }
+
+    // The expiry time of the key is a reading of the cluster's clock. Returns its uncertainty; null without a reading.
+    private async Task<TimeSpan?> RegisterAsync(CancellationToken stop)
+    {
+        var sent = Context.Time.GetTimestamp();
+        var put = KeyOperation.Put(Context.RunnerKey, []) with { Life = _runnerLife };
+        var revision = await Storage.WriteAsync([put], stop).ConfigureAwait(false);
+        var answered = Context.Time.GetTimestamp();
+        if (await Storage.ReadAsync(Context.RunnerKey, stop).ConfigureAwait(false) is { ExpiresAt: { } end } stored
+            && stored.Revision == revision)
         {
-            // The program has closed the connection first.
+            Context.Clock.Correct(end - _runnerLife, sent, answered);
+            return Context.Time.GetElapsedTime(sent, answered);
+        }
+
+        return null;
+    }
+
+    // A restore also interrupts the watch, which then reports all keys.
+    private async Task FollowRestoresAsync(CancellationToken stop)
+    {
+        while (true)
+        {
+            var restored = await Context.ReadRestoredAsync(stop).ConfigureAwait(false);
+            await RestoredSagas.EnsurePausedAsync(Context.Store, restored, stop).ConfigureAwait(false);
+            await _reconnected.WaitAsync(_beatInterval, stop).ConfigureAwait(false);
         }
     }
 }

@@ -27,11 +27,13 @@ internal sealed class SagaMetrics
                 HistogramBucketBoundaries = [0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, 30, 60, 600, 3600],
             });
         meter.CreateObservableGauge(
-            "sampan.saga.open", () => Read(count => count.Open), description: "Sagas that this instance executes.");
+            "sampan.saga.open",
+            () => Read(host => host.Running.Owners.Count),
+            description: "Sagas that this instance executes. A saga that waits belongs to no instance.");
         meter.CreateObservableGauge(
             "sampan.saga.failing",
-            () => Read(count => count.Failing),
-            description: "Sagas that this instance executes, and that have an alarm.");
+            () => Read(host => host.Failing),
+            description: "Sagas of all instances that have an alarm, up to 1,000.");
     }
 
     /// <summary>Adds the sagas with one name.</summary>
@@ -49,14 +51,14 @@ internal sealed class SagaMetrics
         new KeyValuePair<string, object?>(NameTag, name),
         new KeyValuePair<string, object?>("sampan.saga.state", state.ToString()));
 
-    private IEnumerable<Measurement<int>> Read(Func<(int Open, int Failing), int> select)
+    private IEnumerable<Measurement<int>> Read(Func<SagaHost, int> select)
     {
         lock (_gate)
         {
             return
             [
                 .. _hosts.Select(saga => new Measurement<int>(
-                    select(saga.Host.Current?.Count() ?? default),
+                    select(saga.Host),
                     new KeyValuePair<string, object?>(NameTag, saga.Name))),
             ];
         }

@@ -1,20 +1,19 @@
 using System.Diagnostics;
 using System.Text.Json;
 using Sampan.Earlier;
+using Sampan.Persistence;
+using Sampan.Plan;
 using Sampan.Records;
 using Sampan.Tenants;
 
 namespace Sampan.Running;
 
-/// <summary>Starts sagas and reads their results, without the type of their input. Any thread.</summary>
-internal sealed class SagaStarter(SagaContext context, SagaHost host)
+/// <summary>Stores new sagas, and claims them in the same write if this instance may run them. Any thread.</summary>
+internal sealed class SagaStarter(SagaHost host)
 {
     private const int InputBytesMax = SagaJson.ValuesBytesMax;
 
-    private static readonly TimeSpan _readInterval = TimeSpan.FromSeconds(1);
-
-    /// <summary>The tenant of the calling code; null if sagas have no tenants.</summary>
-    public CurrentTenant? Tenants { get; init; }
+    private readonly SagaContext _context = host.Context;
 
     /// <summary>Returns the ID, or throws if it is not allowed.</summary>
     public static string Checked(string id) => SagaKeys.IsId(id)
@@ -29,7 +28,7 @@ internal sealed class SagaStarter(SagaContext context, SagaHost host)
         // An ID of the caller can return later for another saga, so the services see only the UUID.
         var record = new SagaRecord
         {
-            Format = SagaJson.Format,
+            Format = EarlierRecords.CanRun(steps) ? EarlierRecords.Format : SagaJson.Format,
             Uuid = Guid.CreateVersion7(time.GetUtcNow()).ToString(),
             Steps = steps,
             Input = input,
@@ -48,119 +47,148 @@ internal sealed class SagaStarter(SagaContext context, SagaHost host)
         return record;
     }
 
-    /// <summary>Starts a saga, and returns when it has ended, waits for a signal or has an alarm.</summary>
-    public async Task<SagaResult> RunAsync(SagaRecord record, string? id, CancellationToken cancellation)
+    /// <summary>Starts a saga, and returns when it has ended, waits or has an alarm.</summary>
+    public async Task<SagaResult> RunAsync(SagaRecord record, string? id, CancellationToken stop)
     {
-        var (key, start) = await BeginAsync(record, id, cancellation).ConfigureAwait(false);
-        return await WaitAsync(key, start.Owner, cancellation).ConfigureAwait(false);
-    }
-
-    /// <summary>Waits like <see cref="RunAsync"/> for a saga that has started. The owner is null if this instance
-    /// does not execute the saga.</summary>
-    public async Task<SagaResult> WaitAsync(string key, SagaOwner? owner, CancellationToken cancellation)
-    {
-        if (owner is not null)
-        {
-            var settled = await owner.Settled.WaitAsync(cancellation).ConfigureAwait(false);
-            if (settled.HasEnded || (settled.WaitingFor is null && owner.Saga.Record.Error is not null))
-            {
-                return settled;
-            }
-        }
-
-        // Another instance executes it, or it has reached a wait.
-        while (true)
-        {
-            var next = owner?.SettledAgainAsync() ?? new TaskCompletionSource().Task;
-            var (result, isFailing) = await ReadAsync(key, cancellation).ConfigureAwait(false);
-            if (result is null || result.HasEnded || isFailing
-                || await IsWithoutSignalAsync(key, result, cancellation).ConfigureAwait(false))
-            {
-                return result ?? new SagaResult(key, SagaState.Running, "The cluster no longer has this saga.");
-            }
-
-            await next.WaitAsync(_readInterval, context.Time, cancellation)
-                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            cancellation.ThrowIfCancellationRequested();
-        }
+        var (saga, running) = await BeginAsync(record, id, isOfOutbox: false, stop).ConfigureAwait(false);
+        saga = running is null ? saga : await running.WaitAsync(stop).ConfigureAwait(false);
+        return await WaitAsync(saga, IsSettled, stop).ConfigureAwait(false)
+            ?? new SagaResult(id ?? record.Uuid, SagaState.Running, "The cluster no longer has this saga.");
     }
 
     /// <summary>Starts a saga, and returns when the cluster has stored it.</summary>
-    public async Task<SagaResult> StartAsync(SagaRecord record, string? id, CancellationToken cancellation)
+    public async Task<SagaEntry> StartAsync(SagaRecord record, string? id, bool isOfOutbox, CancellationToken stop) =>
+        (await BeginAsync(record, id, isOfOutbox, stop).ConfigureAwait(false)).Saga;
+
+    /// <summary>Whether a saga has ended, or needs a signal, time or a person.</summary>
+    public static bool IsSettled(SagaRecord record) => record switch
     {
-        var (key, start) = await BeginAsync(record, id, cancellation).ConfigureAwait(false);
-        return start.Ended is { } ended ? context.ResultOf(key, ended)
-            : (start.Open ?? start.Owner?.Saga.Record) is { } open ? context.ResultOf(key, open)
-            : new SagaResult(key, SagaState.Running);
-    }
-
-    /// <summary>Returns the saga that the calling code means with an ID; null if there is none.</summary>
-    public Task<TenantIds.Found?> FindAsync(string id, CancellationToken cancellation) =>
-        new TenantIds(context).FindAsync(Tenants?.Find() is { IsUser: false } tenant ? tenant : null, id, cancellation);
-
-    /// <summary>Returns the record of an open saga; null if it has ended or is unknown.</summary>
-    public async Task<SagaRecord?> FindOpenAsync(string id, CancellationToken cancellation)
-    {
-        var key = $"{context.Keys.Open}{id}";
-        var open = await context.Cluster.ReadAsync(EtcdRange.Key(key), cancellation).ConfigureAwait(false);
-        return open.Find(key) is { } found ? SagaJson.ParseOpen(found) : null;
-    }
-
-    // A caller that has sent the signal wants to know what follows. The key is also missing if the owner has just used
-    // the signal, so the record is read again.
-    private async Task<bool> IsWithoutSignalAsync(string id, SagaResult result, CancellationToken cancellation)
-    {
-        if (result.WaitingFor is not { } step)
-        {
-            return false;
-        }
-
-        var key = context.Keys.SignalOf(id, step);
-        var signals = await context.Cluster.ReadAsync(EtcdRange.Key(key), cancellation).ConfigureAwait(false);
-        return await FindOpenAsync(id, cancellation).ConfigureAwait(false) is { } record
-            && string.Equals(record.WaitingFor, step, StringComparison.Ordinal)
-            && SagaJson.ParseSignal(signals.Find(key), record) is null;
-    }
-
-    private bool HasAnotherInput(SagaStart start, JsonElement input) => start switch
-    {
-        { Ended: { Values: null } ended } => !EarlierInputs.Matches(ended, input),
-        { Ended: { } ended } => !string.Equals(ended.Values, ValuesOf(input), StringComparison.Ordinal),
-        { Open: { } open } => !string.Equals(ValuesOf(open.Input), ValuesOf(input), StringComparison.Ordinal),
-        _ => false,
+        { HasEnded: true } or { Obstacle: not null } or { Due: null } => true,
+        { Cancel: not null } => false,
+        { WaitingFor: not null } => record.Signal is null && record.Owner.Length == 0,
+        _ => record.Error is not null,
     };
 
-    private string ValuesOf(JsonElement input) => InputValues.HashOf(context.Calls.IdentityOf(input));
-
-    private async Task<(string Id, SagaStart Start)> BeginAsync(
-        SagaRecord record, string? id, CancellationToken cancellation)
+    /// <summary>Waits until a saga meets a condition. Returns null if the cluster no longer has it.</summary>
+    public async Task<SagaResult?> WaitAsync(SagaEntry saga, Func<SagaRecord, bool> condition, CancellationToken stop)
     {
-        var uuid = record.Uuid;
-        var tenant = Tenant.Parse(record.Tenant);
-        var session = await host.SessionAsync(cancellation).ConfigureAwait(false);
-        var (key, start) = id is not null && tenant is { IsUser: false }
-            ? await new TenantIds(context).StartAsync(session, tenant, id, record, cancellation).ConfigureAwait(false)
-            : (id ?? uuid, await session.StartAsync(id ?? uuid, record, cancellation).ConfigureAwait(false));
-        return HasAnotherInput(start, record.Input)
-            ? throw new SagaConflictException($"The saga \"{id}\" exists with another input.")
-            : (key, start);
-    }
-
-    /// <summary>Returns how far a saga is, and whether it has an alarm. The result is null if the ID is
-    /// unknown.</summary>
-    public async Task<(SagaResult? Result, bool IsFailing)> ReadAsync(string id, CancellationToken cancellation)
-    {
-        // A saga can end between the two reads, but an ended one never opens again under the same ID.
-        var keys = context.Keys;
-        if (await FindOpenAsync(id, cancellation).ConfigureAwait(false) is { } record)
+        var record = saga.Record;
+        while (record is not null && !condition(record))
         {
-            return (context.ResultOf(id, record), record.Error is not null);
+            var changed = _context.Waiters.Add(saga.Id);
+            try
+            {
+                host.RequireWatching();
+                record = (await _context.Store.ReadAsync(saga.Id, stop).ConfigureAwait(false)).Record;
+                if (record?.HasReplaced(saga.Record.Uuid) == true)
+                {
+                    return new SagaResult(record.Id ?? saga.Id, SagaState.Undone, "A later start has replaced it.");
+                }
+
+                if (record is not null && !condition(record))
+                {
+                    await (_context.Environment.SkipTimeAsync?.Invoke(stop) ?? changed.Task.WaitAsync(stop))
+                        .ConfigureAwait(false);
+                }
+            }
+            finally
+            {
+                _context.Waiters.Remove(saga.Id, changed);
+            }
         }
 
-        var ended = await context.Cluster.ReadAsync(EtcdRange.Key($"{keys.Ended}{id}"), cancellation)
-            .ConfigureAwait(false);
-        return ended.Find($"{keys.Ended}{id}") is { } key && SagaJson.ParseEnded(key) is { } result
-            ? (context.ResultOf(id, result), false)
-            : default;
+        return record is null ? null : _context.ResultOf(saga.Id, record);
     }
+
+    private async Task<Begun> BeginAsync(SagaRecord record, string? id, bool isOfOutbox, CancellationToken stop)
+    {
+        await host.RequireReadyAsync(stop).ConfigureAwait(false);
+        var tenant = id is null ? null : TenantIds.OwnerOf(record.Tenant);
+        id ??= record.Uuid;
+        var (own, other) = TenantIds.Expect(tenant, id);
+        for (var attempt = 0; attempt < SagaChanges.AttemptsMax; attempt++)
+        {
+            var start = string.Equals(own.Id, id, StringComparison.Ordinal) ? record : record with { Id = id };
+            var begun = own.Require(_context.Keys) is { } existing
+                ? MeetAsync(existing, other, start, isOfOutbox, stop)
+                : TryStoreAsync(own, other, start).WaitAsync(stop);
+            if (await begun.ConfigureAwait(false) is { } known)
+            {
+                return known;
+            }
+
+            (own, other) = await TenantIds.ReadAsync(_context.Store, tenant, id, stop).ConfigureAwait(false);
+        }
+
+        throw SagaChanges.KeepsChanging(id);
+    }
+
+    // Returns null if the existing saga has changed meanwhile.
+    private async Task<Begun?> MeetAsync(
+        SagaEntry existing, FoundSaga? other, SagaRecord start, bool isOfOutbox, CancellationToken stop)
+    {
+        var id = start.Id ?? existing.Id;
+        switch (StartRules.Decide(existing.Record, start, isOfOutbox, HasInput(existing.Record, start.Input)))
+        {
+            case StartRules.Decision.Conflict:
+                throw new SagaConflictException($"The saga \"{id}\" exists with another input.");
+            case StartRules.Decision.Wait:
+                throw new InvalidOperationException(
+                    $"its start waits until the earlier saga \"{PlainText.Name(id)}\" is undone");
+            case StartRules.Decision.Join:
+                var joined = StartRules.Join(existing.Record, start.Uuid);
+                return await _context.Store.TryWriteAsync(existing.AsFound, joined, stop).ConfigureAwait(false) is null
+                    ? null
+                    : new Begun(existing, Running: null);
+            case StartRules.Decision.Replace:
+                await (_context.Waits?.ReopenAsync(id, start, stop) ?? Task.CompletedTask).ConfigureAwait(false);
+                return await TryStoreAsync(existing.AsFound, other, StartRules.Replace(existing.Record, start))
+                    .WaitAsync(stop).ConfigureAwait(false);
+            default:
+                return new Begun(existing, Running: null);
+        }
+    }
+
+    // This cannot be canceled, because a saga that is stored without its owner waits for the end of its claim.
+    private async Task<Begun?> TryStoreAsync(FoundSaga own, FoundSaga? other, SagaRecord start)
+    {
+        // The time limit of the saga must not expire while its row waits in an outbox.
+        var now = _context.Clock.Now;
+        var record = start with
+        {
+            Format = Math.Max(start.Format, SagaJson.Format),
+            At = now,
+            Due = now,
+            Restored = _context.Restored,
+        };
+        var decision = ClaimRules.Decide(record, now, record.Restored, _context.FindObstacle(record) is not null);
+        var claimed = decision == ClaimRules.Decision.Claim ? WaitRules.Park(_context.Claim(record, now), now) : record;
+        KeyOperation? condition = other is { } seen
+            ? KeyOperation.Check(_context.Keys.RecordOf(seen.Id), seen.Revision)
+            : null;
+        if (claimed.Owner.Length > 0 && host.Running.TryReserve(claimed))
+        {
+            var run = await host.Running.TryClaimAsync(own, claimed, condition, CancellationToken.None)
+                .ConfigureAwait(false);
+            return run is var (saga, running) ? new Begun(saga, running) : null;
+        }
+
+        record = claimed.Owner.Length > 0 ? record : claimed;
+        return await _context.Store.TryWriteAsync(own, record, condition, CancellationToken.None).ConfigureAwait(false)
+            is { } revision
+            ? new Begun(new SagaEntry(own.Id, record, revision), Running: null)
+            : null;
+    }
+
+    private bool HasInput(SagaRecord existing, JsonElement input) => existing switch
+    {
+        { InputHash: { } hash } => string.Equals(hash, HashOf(input), StringComparison.Ordinal),
+        { InputTextHash: { } hash } => string.Equals(hash, EarlierInputs.HashOf(input), StringComparison.Ordinal),
+        _ => string.Equals(HashOf(existing.Input), HashOf(input), StringComparison.Ordinal),
+    };
+
+    private string HashOf(JsonElement input) => InputValues.HashOf(_context.Calls.IdentityOf(input));
+
+    // The saga with the ID of a start, and its owner if this start has claimed it.
+    private sealed record Begun(SagaEntry Saga, Task<SagaEntry>? Running);
 }

@@ -12,7 +12,7 @@ namespace Sampan.Running;
 /// Calls the steps that the program has described. Each call is a span of the request that began the saga.
 /// </summary>
 internal sealed class StepCalls(
-    SagaDefinition definition, IServiceProvider provider, ActivitySource activities, TimeProvider time) : ISagaCalls
+    SagaDefinition definition, IServiceProvider provider, ActivitySource? activities, TimeProvider time) : ISagaCalls
 {
     private readonly Dictionary<string, StepDefinition> _steps =
         definition.Steps.ToDictionary(step => step.Record.Name, StringComparer.Ordinal);
@@ -45,9 +45,6 @@ internal sealed class StepCalls(
     public JsonSerializerOptions? Json { get; } = LossWarnings.ForResults(provider);
 
     /// <inheritdoc/>
-    public bool HasWaits => definition.Steps.Any(step => step.Record.Wait is not null);
-
-    /// <inheritdoc/>
     public IReadOnlyList<TimeSpan>? RetryDelaysOf(SagaRecord record) =>
         _steps.GetValueOrDefault(record.Steps[record.Position].DefinedName)?.RetryDelays;
 
@@ -55,7 +52,8 @@ internal sealed class StepCalls(
     public string? FindObstacle(SagaRecord record) =>
         record.Steps.Select(FindObstacle).FirstOrDefault(obstacle => obstacle is not null) ?? FindLoss(record.Input)
         ?? record.Results?.Select(one => _results.GetValueOrDefault(one.Key.Split('.')[0])?.FindLoss(one.Value))
-            .FirstOrDefault(loss => loss is not null);
+            .FirstOrDefault(loss => loss is not null)
+        ?? record.Signals?.Select(one => FindSignalLoss(one.Key, one.Value)).FirstOrDefault(loss => loss is not null);
 
     /// <inheritdoc/>
     public TimeSpan? CallLimitOf(SagaRecord record)
@@ -67,7 +65,7 @@ internal sealed class StepCalls(
     }
 
     /// <inheritdoc/>
-    public async Task<CallOutcome> CallAsync(OpenSaga saga, SagaPosition at, CancellationToken stop)
+    public async Task<CallOutcome> CallAsync(SagaEntry saga, SagaPosition at, CancellationToken stop)
     {
         var record = saga.Record;
         var step = record.Steps[at.Step];
@@ -83,7 +81,7 @@ internal sealed class StepCalls(
             return new CallOutcome(CallResult.Unreached, down);
         }
 
-        var results = SagaResults.Of(ResultsFor(step, record), Json);
+        var results = SagaResults.Of(ResultsFor(step, record), Json, record.TimedOut);
         var end = record.Undone ? SagaState.Undone : SagaState.Succeeded;
         var tenant = Tenant.Parse(record.Tenant);
         var call = new SagaCall(record.Uuid, step.Name, isUndo, !isUndo && SagaPlan.MustSucceed(record.Steps, at.Step))
@@ -93,9 +91,11 @@ internal sealed class StepCalls(
             Json = Json,
             Tenant = tenant,
             Origin = Inbox.InboxCall.Origins.Local,
+            Keep = step.Undo && !isUndo ? WaitRules.KeepOf(record.Steps, at.Step) : TimeSpan.Zero,
+            Since = isUndo && at.Step >= record.SinceStep ? record.Since : null,
         };
         using var entered = Tenants?.Restore(tenant);
-        using var span = Baggage.StartSpan(
+        using var span = activities is null ? null : Baggage.StartSpan(
             activities, isUndo ? $"undo {step.Name}" : step.Name, ActivityKind.Internal, record.Trace, record.Baggage);
         span?.SetTag("sampan.saga.name", definition.Name).SetTag("sampan.saga.id", saga.Id);
         var outcome = await _codes[name].CallAsync(step.Item ?? record.Input, call, stop).ConfigureAwait(false);
@@ -109,6 +109,16 @@ internal sealed class StepCalls(
         }
 
         return outcome;
+    }
+
+    private string? FindSignalLoss(string step, SagaSignal signal)
+    {
+        if (signal.Value is not { } value)
+        {
+            return null;
+        }
+
+        return _results.GetValueOrDefault(step) is { } type ? type.FindLoss(value) : $"the step {step} takes no value";
     }
 
     private static bool IsEmpty(SagaStepRecord step) =>
@@ -162,6 +172,7 @@ internal sealed class StepCalls(
         : stored.Check && !current.Check ? $"the step {stored.Name} is no longer a check"
         : stored.Result && !current.Result ? $"the step {stored.Name} has lost its result"
         : stored.Finally != current.Finally || stored.Wait.HasValue != current.Wait.HasValue
+            || stored.Delay != current.Delay
             || stored.Item.HasValue != (step.FindItemLoss is not null)
             ? $"the step {stored.Name} is now another kind of step"
         : stored.Item is { } item ? _items[stored.DefinedName]?.Invoke(item)

@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using System.Text;
+using Sampan.Persistence;
 using Sampan.Records;
 using Sampan.Tenants;
 
@@ -14,70 +15,69 @@ namespace Sampan.Running;
 /// <item>A start with the second key requires that the other tenant's saga still has the first key.</item>
 /// </list>
 /// </remarks>
-internal sealed class TenantIds(SagaContext context)
+internal static class TenantIds
 {
-    // An attempt fails only if the saga of the other tenant has changed meanwhile.
-    private const int AttemptsMax = 400;
+    /// <summary>Returns the tenant whose IDs differ from those of others; null for none, and for a user.</summary>
+    public static Tenant? OwnerOf(string? tenant) => Tenant.Parse(tenant) is { IsUser: false } own ? own : null;
 
-    /// <summary>Starts a saga unless the tenant has one with this ID. Returns its key.</summary>
+    /// <summary>Returns the key of a new saga if no saga has its ID, and the key that must be absent too.</summary>
+    public static (FoundSaga Own, FoundSaga? Other) Expect(Tenant? tenant, string id) =>
+        (FoundSaga.Absent(id), tenant is null ? null : FoundSaga.Absent(SecondKeyOf(id, tenant)));
+
+    /// <summary>Reads the key that a start of a tenant uses, and the key that must stay as it is.</summary>
     /// <exception cref="SagaConflictException">Other sagas have both keys.</exception>
-    public async Task<(string Key, SagaStart Start)> StartAsync(
-        SagaSession session, Tenant tenant, string id, SagaRecord record, CancellationToken stop)
+    public static async Task<(FoundSaga Own, FoundSaga? Other)> ReadAsync(
+        ISagaRecords records, Tenant? tenant, string id, CancellationToken stop)
     {
-        var second = SecondKeyOf(id, tenant);
-        for (var attempt = 0; attempt < AttemptsMax; attempt++)
+        if (tenant is null)
         {
-            var own = await ReadAsync(second, stop).ConfigureAwait(false);
-            var hasOwn = own is not null && own.IsOf(tenant, id);
-            var first = hasOwn ? null : await ReadAsync(id, stop).ConfigureAwait(false);
-            var isFirst = !hasOwn && (first is null || first.IsOf(tenant, id));
-            if (!isFirst && !hasOwn && own is not null)
-            {
-                throw new SagaConflictException(
-                    $"Other tenants have sagas with the IDs \"{id}\" and \"{second}\". Use another ID.");
-            }
-
-            var (key, other, seen) = isFirst ? (id, second, own) : (second, id, first);
-            UsedKey[] required = seen is not null
-                ? [seen.Stored]
-                : [new($"{context.Keys.Open}{other}", 0), new($"{context.Keys.Ended}{other}", 0)];
-            var start = hasOwn
-                ? new SagaStart(session.Find(second), own?.Open, own?.Ended)
-                : await session.StartAsync(key, isFirst ? record : record with { Id = id }, required, stop)
-                    .ConfigureAwait(false);
-            if (start != default && new Found(key, default, start.Open, start.Ended).IsOf(tenant, id))
-            {
-                return (key, start);
-            }
+            return (await records.ReadAsync(id, stop).ConfigureAwait(false), null);
         }
 
-        throw new EtcdException($"The ID \"{id}\" keeps changing its saga. Retry.", Grpc.Core.StatusCode.Aborted);
+        var (first, second) = await ReadBothAsync(records, tenant, id, stop).ConfigureAwait(false);
+        if (IsOf(second, tenant, id))
+        {
+            return (second, null);
+        }
+
+        if (first.Record is null || IsOf(first, tenant, id))
+        {
+            return (first, second);
+        }
+
+        return second.Record is null ? (second, first) : throw new SagaConflictException(
+            $"Other tenants have sagas with the IDs \"{id}\" and \"{second.Id}\". Use another ID.");
     }
 
     /// <summary>Returns the saga of a tenant, or that of any tenant for a caller without one; null if none.</summary>
     /// <exception cref="InvalidOperationException">The caller has no tenant, and several use the ID.</exception>
-    public async Task<Found?> FindAsync(Tenant? tenant, string id, CancellationToken stop)
+    public static async Task<SagaEntry?> FindAsync(
+        ISagaRecords records, Tenant? tenant, string id, CancellationToken stop)
     {
         if (tenant is not null)
         {
-            var own = await ReadAsync(SecondKeyOf(id, tenant), stop).ConfigureAwait(false);
-            return own is not null && own.IsOf(tenant, id) ? own
-                : await ReadAsync(id, stop).ConfigureAwait(false) is { } first && first.IsOf(tenant, id) ? first : null;
+            var (first, second) = await ReadBothAsync(records, tenant, id, stop).ConfigureAwait(false);
+            return ((FoundSaga[])[second, first]).FirstOrDefault(found => IsOf(found, tenant, id)).Entry;
         }
 
-        List<Found> all = await ReadAsync(id, stop).ConfigureAwait(false) is { } plain ? [plain] : [];
-        foreach (var prefix in (string[])[context.Keys.Open, context.Keys.Ended])
+        return await FindAllAsync(records, id, stop).ConfigureAwait(false) switch
         {
-            var keys = await context.Cluster.ReadAsync(EtcdRange.Prefix($"{prefix}{PrefixOf(id)}"), stop)
-                .ConfigureAwait(false);
-            all.AddRange(keys.All.Values.Select(key => Parse(key, prefix)).OfType<Found>()
-                .Where(one => string.Equals(one.Id, id, StringComparison.Ordinal)));
-        }
+            [] => null,
+            [var only] => only,
+            _ => throw new InvalidOperationException(
+                $"Several tenants have a saga with the ID \"{id}\". Choose one with CurrentTenant.Enter."),
+        };
+    }
 
-        return all.DistinctBy(one => one.Uuid, StringComparer.Ordinal).Count() <= 1
-            ? all.LastOrDefault()
-            : throw new InvalidOperationException(
-                $"Several tenants have a saga with the ID \"{id}\". Choose one with CurrentTenant.Enter.");
+    /// <summary>Returns the sagas of all tenants with an ID.</summary>
+    public static async Task<List<SagaEntry>> FindAllAsync(ISagaRecords records, string id, CancellationToken stop)
+    {
+        var reading = records.ReadOfTenantsAsync(PrefixOf(id), stop);
+        var plain = records.ReadAsync(id, stop);
+        await Task.WhenAll(reading, plain).ConfigureAwait(false);
+        var others = (await reading.ConfigureAwait(false))
+            .Where(found => string.Equals(found.Record?.Id, id, StringComparison.Ordinal));
+        return [.. others.Prepend(await plain.ConfigureAwait(false)).Select(found => found.Entry).OfType<SagaEntry>()];
     }
 
     /// <summary>Returns the beginning of the second keys of an ID.</summary>
@@ -87,11 +87,25 @@ internal sealed class TenantIds(SagaContext context)
     public static string FullIdOf(string id, Tenant? tenant) => $"{id}@{(tenant is null ? null : NameOf(tenant))}";
 
     /// <summary>Returns the ID of a saga for operators, with its tenant if other tenants can use the ID too.</summary>
-    public static string ShownIdOf(OpenSaga saga) =>
-        saga.Record.Id is null && !string.Equals(saga.Id, saga.Record.Uuid, StringComparison.Ordinal)
-        && Tenant.Parse(saga.Record.Tenant) is { IsUser: false } tenant
-            ? FullIdOf(saga.Id, tenant)
-            : saga.Id;
+    public static string ShownIdOf(string key, SagaRecord record) =>
+        record.Id is null && !string.Equals(key, record.Uuid, StringComparison.Ordinal)
+        && OwnerOf(record.Tenant) is { } tenant
+            ? FullIdOf(key, tenant)
+            : key;
+
+    // Sagas without a tenant, and generated IDs, belong to all.
+    private static bool IsOf(FoundSaga found, Tenant caller, string id) => found.Record is { } record
+        && (OwnerOf(record.Tenant) is not { } owner
+            || string.Equals(record.Uuid, id, StringComparison.Ordinal)
+            || (owner.Is(caller) && string.Equals(record.Id ?? found.Id, id, StringComparison.Ordinal)));
+
+    private static async Task<(FoundSaga First, FoundSaga Second)> ReadBothAsync(
+        ISagaRecords records, Tenant tenant, string id, CancellationToken stop)
+    {
+        var both = await Task.WhenAll(records.ReadAsync(id, stop), records.ReadAsync(SecondKeyOf(id, tenant), stop))
+            .ConfigureAwait(false);
+        return (both[0], both[1]);
+    }
 
     // The key must be a valid ID, so long IDs and unusual names are replaced by their hashes.
     private static string SecondKeyOf(string id, Tenant tenant) => PrefixOf(id) + NameOf(tenant);
@@ -101,48 +115,4 @@ internal sealed class TenantIds(SagaContext context)
 
     private static string HashOf(string text) =>
         Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(text)).AsSpan(0, 16));
-
-    // A saga can end between the two reads, but an ended one never opens again.
-    private async Task<Found?> ReadAsync(string key, CancellationToken stop)
-    {
-        foreach (var prefix in (string[])[context.Keys.Open, context.Keys.Ended])
-        {
-            var keys = await context.Cluster.ReadAsync(EtcdRange.Key($"{prefix}{key}"), stop).ConfigureAwait(false);
-            if (keys.Find($"{prefix}{key}") is { } stored && Parse(stored, prefix) is { } found)
-            {
-                return found;
-            }
-        }
-
-        return null;
-    }
-
-    private Found? Parse(EtcdKeyValue key, string prefix)
-    {
-        var isOpen = string.Equals(prefix, context.Keys.Open, StringComparison.Ordinal);
-        var (open, ended) = isOpen ? (SagaJson.ParseOpen(key), (EndedSaga?)null) : (null, SagaJson.ParseEnded(key));
-        return open is null && ended is null
-            ? null
-            : new Found(key.Key[prefix.Length..], new(key.Key, key.ModRevision), open, ended);
-    }
-
-    /// <summary>An open or an ended saga.</summary>
-    /// <param name="Key">The ID in its key.</param>
-    /// <param name="Stored">Its whole key, with the revision.</param>
-    /// <param name="Open">The record, if it is open.</param>
-    /// <param name="Ended">The result, if it has ended.</param>
-    internal sealed record Found(string Key, UsedKey Stored, SagaRecord? Open, EndedSaga? Ended)
-    {
-        public string? Uuid => Open?.Uuid ?? Ended?.Uuid;
-
-        public string? Id => Open?.Id ?? Ended?.Id;
-
-        /// <summary>
-        /// Whether a tenant means this saga with an ID. Sagas without a tenant, and generated IDs, belong to all.
-        /// </summary>
-        public bool IsOf(Tenant caller, string id) =>
-            Tenant.Parse(Open?.Tenant ?? Ended?.Tenant) is not { IsUser: false } owner
-            || string.Equals(Uuid, id, StringComparison.Ordinal)
-            || (owner.Is(caller) && string.Equals(Id ?? Key, id, StringComparison.Ordinal));
-    }
 }

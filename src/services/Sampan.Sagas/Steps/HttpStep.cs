@@ -61,10 +61,9 @@ internal sealed class HttpStep(
             Content = new StringContent(json, Encoding.UTF8, "application/json"),
         };
         request.Headers.TryAddWithoutValidation(EarlierHeaders.Conflict, EarlierHeaders.Repeat);
-        request.Headers.TryAddWithoutValidation(SagaCall.HeaderName, call.Key);
-        if (call.Tenant is { } tenant)
+        foreach (var (name, value) in call.Headers)
         {
-            request.Headers.TryAddWithoutValidation(SagaCall.TenantHeaderName, tenant.ToString());
+            request.Headers.TryAddWithoutValidation(name, value);
         }
 
         var hasResult = requests.HasResult && !call.IsUndo && !call.IsConfirm;

@@ -23,6 +23,12 @@ internal sealed record StepDefinition(SagaStepRecord Record, Func<IServiceProvid
     /// <summary>Creates the type of the result; null if any JSON is accepted, or the step has no result.</summary>
     public Func<IServiceProvider, ResultType>? Result { get; init; }
 
+    /// <summary>The type of the value for which the step waits; null if its signal has none.</summary>
+    public Type? SignalType { get; init; }
+
+    /// <summary>Writes such a value. It throws if the JSON would lose a part of it.</summary>
+    public Func<IServiceProvider, object, JsonElement>? WriteSignal { get; init; }
+
     /// <summary>How long one call can take; null for the limit of the saga.</summary>
     public TimeSpan? CallLimit { get; init; }
 

@@ -61,7 +61,7 @@ public static class SampanServicesExtensions
         // Before the registration, so that the first requests of callers have spans.
         builder.Services.AddEtcdClient(session)
             .AddSingleton(new ServiceName(service))
-            .AddDefaultSampanClient(() => ClientOptionsOf(session.Connection))
+            .AddDefaultSampanClient(() => ClusterClient.OptionsOf(session.Connection))
             .AddTelemetry(service)
             .AddSampanLocks()
             .AddSingleton<IHttpMessageHandlerBuilderFilter, ServiceDiscoveryFilter>()
@@ -97,21 +97,6 @@ public static class SampanServicesExtensions
         });
         return builder;
     }
-
-    // The key-value store has the same addresses, user and certificates as the etcd keys.
-    private static SampanClientOptions ClientOptionsOf(EtcdConnection cluster) => new()
-    {
-        Addresses = [.. cluster.Addresses.Select(address => address.GetLeftPart(UriPartial.Authority))],
-        LearnsMembers = cluster.Options.LearnsMembers,
-        UserName = cluster.Options.UserName,
-        Password = cluster.Options.Password,
-        Channel = channel =>
-        {
-            var handler = ChannelDefaults.CreateHandler();
-            RenewedTls.Apply(cluster.Tls, handler);
-            (channel.HttpHandler, channel.DisposeHttpClient) = (handler, true);
-        },
-    };
 
     private static void CheckName(string service)
     {

@@ -65,6 +65,12 @@ internal sealed class InboxCall
     /// <summary>The tenant within which the ID is unique; null if it is unique among all tenants.</summary>
     public Tenant? IdOwner { get; private init; }
 
+    /// <summary>How much longer than usual the inbox keeps the call, because its saga waits before an undo.</summary>
+    public TimeSpan Keep { get; private init; }
+
+    /// <summary>For an undo: a time before which its step was not called; null for the start of the saga.</summary>
+    public DateTimeOffset? Since { get; private init; }
+
     /// <summary>The class of a message; null if it has none.</summary>
     public string? MessageType { get; private init; }
 
@@ -88,8 +94,9 @@ internal sealed class InboxCall
         new(Kinds.Message, id, receiver) { IdOwner = tenant is { IsUser: false } ? tenant : null, MessageType = type };
 
     /// <summary>Returns a step, or its undo.</summary>
-    public static InboxCall OfStep(Kinds kind, string id, string step, Origins origin) =>
-        new(kind, id, step) { Origin = origin };
+    public static InboxCall OfStep(
+        Kinds kind, string id, string step, Origins origin, TimeSpan keep = default, DateTimeOffset? since = null) =>
+        new(kind, id, step) { Origin = origin, Keep = keep, Since = since };
 
     /// <summary>Returns a request with an idempotency key.</summary>
     public static InboxCall OfRequest(string id) => new(Kinds.Request, id, "request");
@@ -104,8 +111,11 @@ internal sealed class InboxCall
             : json;
     }
 
-    /// <summary>When the ID was created, which UUIDs of version 7 contain; otherwise null.</summary>
-    public DateTime? FindStart() => Guid.TryParse(Id, out var uuid) && uuid.Version == 7
+    /// <summary>Returns when the step can have been called first; null if the ID does not tell.</summary>
+    public DateTime? FindStart() => Since?.UtcDateTime ?? FindCreation();
+
+    // UUIDs of version 7 contain their time.
+    private DateTime? FindCreation() => Guid.TryParse(Id, out var uuid) && uuid.Version == 7
         ? DateTime.UnixEpoch.AddMilliseconds(
             long.Parse(uuid.ToString("N").AsSpan(0, 12), NumberStyles.HexNumber, CultureInfo.InvariantCulture))
         : null;

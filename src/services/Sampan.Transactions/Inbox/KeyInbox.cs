@@ -163,7 +163,7 @@ internal sealed class KeyInbox(
 
     private void Write(KeyTransaction keys, Record record, string state, string? result = null)
     {
-        var life = retention + _margin;
+        var life = retention + call.Keep + _margin;
         var value = $"1\n{state}\n{Uri.EscapeDataString($"{call.IdOwner}")}\n{result}";
         keys.Write(KeyWrite.Put(record.Key, value).ExpireAfter(life));
         if (record.NewOwner is { } owner)

@@ -36,6 +36,17 @@ internal sealed class RecordedEntries
         }
     }
 
+    /// <summary>Removes the starts and signals of sagas, and returns them in the order of their commits.</summary>
+    public List<OutboxEntry> TakeOrders()
+    {
+        lock (_gate)
+        {
+            var orders = _messages.FindAll(one => one.Order is not null);
+            _messages.RemoveAll(one => one.Order is not null);
+            return orders;
+        }
+    }
+
     /// <summary>Returns all messages, in the order of their commits.</summary>
     public List<OutboxEntry> ToList()
     {

@@ -34,4 +34,9 @@ internal sealed class ShardedSource(ITenantMap map) : IOutboxSource
             await work(connection).ConfigureAwait(false);
         }
     }
+
+    /// <summary>Whether a tenant selects a database of this map. A user's key belongs to one map only.</summary>
+    public bool HasDatabaseFor(Tenant tenant) => tenant.IsUser
+        ? map.HasUsers && string.Equals(tenant.Map, map.Name, StringComparison.Ordinal)
+        : !map.HasUsers;
 }

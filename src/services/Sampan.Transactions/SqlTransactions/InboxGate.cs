@@ -50,14 +50,31 @@ internal sealed class InboxGate(InboxCall call, SqlDialect dialect, InboxCaller?
     /// <summary>Stores the result of an answer, if it has one. Returns the answer that duplicates get too.</summary>
     public async Task<WorkResult> StoreResultAsync(DbTransaction transaction, WorkResult answer)
     {
-        if (call.WriteResult(answer) is not { } json)
+        var json = call.WriteResult(answer);
+        if (json is not null)
         {
-            return WorkResult.Done;
+            // The cleanup can have left the result of an earlier call with this ID.
+            await _table.SetAsync(transaction, Row.ResultRow(), json).ConfigureAwait(false);
         }
 
-        // The cleanup can have left the result of an earlier call with this ID.
-        await _table.SetAsync(transaction, Row.ResultRow(), json).ConfigureAwait(false);
+        if (call.Keep > TimeSpan.Zero)
+        {
+            await KeepAsync(transaction, hasResult: json is not null).ConfigureAwait(false);
+        }
+
         return WorkResult.Stored(json);
+    }
+
+    // The undo finds the row of its step only through the rows of the earlier slots.
+    private async Task KeepAsync(DbTransaction transaction, bool hasResult)
+    {
+        var now = (await _table.ReadOldestAsync(transaction).ConfigureAwait(false)).AddDays(InboxStates.DaysKept);
+        var slots = Enumerable.Range(InboxCaller.FirstSlot, _slot - InboxCaller.FirstSlot + 1);
+        var rows = slots.Select(slot => RowOf(call.Step, slot)).SelectMany(row => (InboxRow[])[row, row.OwnerRow()]);
+        foreach (var row in hasResult ? rows.Append(Row.ResultRow()) : rows)
+        {
+            await InboxTable.KeepAsync(transaction, row, now + call.Keep).ConfigureAwait(false);
+        }
     }
 
     // Finds the slot of the call, and inserts its row. Returns false if the row exists.

@@ -43,6 +43,15 @@ internal sealed class InboxSetup(SqlDialect dialect)
         }
     }
 
+    /// <summary>
+    /// Notes that a later statement has missed the table. Returns whether the next attempt creates it.
+    /// </summary>
+    public bool TryNoteMissingTable()
+    {
+        _isTableMissing = true;
+        return !_wasTableCreated;
+    }
+
     private async Task<InboxOutcome> CreateTableAsync(DbTransaction transaction)
     {
         try

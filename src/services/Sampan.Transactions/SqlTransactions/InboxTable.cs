@@ -33,13 +33,66 @@ internal sealed class InboxTable(SqlDialect dialect)
         }
     }
 
-    /// <summary>Lets the retention of a row begin again.</summary>
+    /// <summary>Lets the retention of a row begin again, unless it begins later already.</summary>
     public async Task RenewAsync(DbTransaction transaction, InboxRow row)
     {
-        var command = CreateCommand(transaction, $"update sampan_inbox set time = {dialect.NowSql} {RowSql}", row);
+        var command = CreateCommand(
+            transaction, $"update sampan_inbox set time = {dialect.NowSql} {RowSql} and time < {dialect.NowSql}", row);
         await using (command.ConfigureAwait(false))
         {
             await command.ExecuteNonQueryAsync().ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>Lets the retention of a row begin at a later time. Every version's cleanup respects that.</summary>
+    public static async Task KeepAsync(DbTransaction transaction, InboxRow row, DateTime from)
+    {
+        var command =
+            CreateCommand(transaction, $"update sampan_inbox set time = @kept {RowSql} and time < @kept", row);
+        await using (command.ConfigureAwait(false))
+        {
+            Add(command, "kept", from);
+            await command.ExecuteNonQueryAsync().ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>
+    /// Inserts a row or changes its state, and returns the new state. Returns null if another transaction has changed
+    /// the row meanwhile.
+    /// </summary>
+    /// <param name="transaction">The transaction.</param>
+    /// <param name="row">The row.</param>
+    /// <param name="change">
+    /// Returns the new state for a state, which is null for a new row. The last call counts.
+    /// </param>
+    public async Task<string?> TryChangeAsync(DbTransaction transaction, InboxRow row, Func<string?, string> change)
+    {
+        var next = change(null);
+        if (await TryInsertAsync(transaction, row, next).ConfigureAwait(false))
+        {
+            return next;
+        }
+
+        if (await ReadAsync(transaction, row).ConfigureAwait(false) is not { } before)
+        {
+            return null;
+        }
+
+        next = change(before);
+        if (string.Equals(next, before, StringComparison.Ordinal))
+        {
+            return next;
+        }
+
+        var command = CreateCommand(
+            transaction,
+            $"update sampan_inbox set state = @state, time = {dialect.NowSql} {RowSql} and state = @before",
+            row);
+        await using (command.ConfigureAwait(false))
+        {
+            Add(command, "state", next);
+            Add(command, "before", before);
+            return await command.ExecuteNonQueryAsync().ConfigureAwait(false) == 1 ? next : null;
         }
     }
 

@@ -1,3 +1,4 @@
+using System.Data.Common;
 using System.Diagnostics.CodeAnalysis;
 using System.Runtime.ExceptionServices;
 using Microsoft.Extensions.DependencyInjection;
@@ -59,6 +60,32 @@ internal sealed class SqlAttempt(IServiceProvider services, SqlDialect dialect, 
     /// <summary>Adds a row of the outbox. Returns false if the attempt is closed.</summary>
     public ValueTask<bool> TryAddAsync(OutboxEntry entry) =>
         TryRunAsync(entry.Topic, () => entry.Name is null ? AddAsync(entry) : ScheduleAsync(entry));
+
+    /// <summary>
+    /// Runs a function that can call <see cref="ChangeRowAsync"/>, and adds the row of the outbox that it returns, if
+    /// any. Returns false if the attempt is closed.
+    /// </summary>
+    public ValueTask<bool> TryAddAsync(string topic, Func<Task<OutboxEntry?>> prepare) => TryRunAsync(topic, async () =>
+    {
+        if (await prepare().ConfigureAwait(false) is { } entry)
+        {
+            await AddAsync(entry).ConfigureAwait(false);
+        }
+    });
+
+    /// <summary>Inserts a row of the inbox or changes its state, and returns the new state.</summary>
+    public async Task<string> ChangeRowAsync(InboxRow row, Func<string?, string> change)
+    {
+        try
+        {
+            return await new InboxTable(dialect).TryChangeAsync(Counter.Transaction, row, change).ConfigureAwait(false)
+                ?? throw new InboxChangedException(missingTable: null);
+        }
+        catch (DbException failure) when (dialect.IsTableMissing(failure))
+        {
+            throw new InboxChangedException(failure);
+        }
+    }
 
     /// <summary>Deletes a named message. Returns whether it was waiting; null if the attempt is closed.</summary>
     public async Task<bool?> TryCancelAsync(OutboxEntry named)

@@ -67,6 +67,11 @@ internal sealed class SqlCall(
             return await running.ConfigureAwait(false) is { } answer ? ResultOf(answer) : null;
         }
 
+        if (failure is InboxChangedException { InnerException: not null } && _setup.TryNoteMissingTable())
+        {
+            return null;
+        }
+
         return new AttemptResult(EndOf(failure), WorkResult.Refused(failure.Message), failure);
     }
 
@@ -81,7 +86,8 @@ internal sealed class SqlCall(
             return AttemptPlan.End.InDoubt;
         }
 
-        if (failure is OutboxChangedException || SqlDatabase.HasConflict(failure, dialect))
+        if (failure is OutboxChangedException or InboxChangedException { InnerException: null }
+            || SqlDatabase.HasConflict(failure, dialect))
         {
             return AttemptPlan.End.Conflict;
         }

@@ -34,6 +34,7 @@ internal static class TransactionalClasses
         services.AddLogging().TryAddScoped<CallerScope>();
         AddIdempotency(services);
         return services
+            .AddSingleton(new TransactionalDatabase(typeof(TDatabase)))
             .AddKeyedSingleton(typeof(TDatabase), (provider, _) => create(provider))
             .AddTransient(caller => new Transactions<TDatabase>(caller));
     }

@@ -1,4 +1,8 @@
+using System.Text;
 using Sampan.Base;
+using Sampan.Etcd.Machine.Watches;
+using Sampan.Model;
+using Sampan.Mvcc;
 using Sampan.Plan;
 using Sampan.Testing.Workers;
 
@@ -8,7 +12,7 @@ namespace Sampan.Simulation.Checks;
 /// Compares the alarms with what each receiver was told (I-84). A message can arrive some time after the state that it
 /// describes.
 /// </summary>
-internal sealed class AlarmChecker(GroupHistory history, SimulatedTimeline timeline)
+internal sealed class AlarmChecker(GroupHistory history, SimulatedTimeline timeline) : IRevisionObserver
 {
     private static readonly TimeSpan _delayMax = TimeSpan.FromMilliseconds(600);
 
@@ -18,37 +22,44 @@ internal sealed class AlarmChecker(GroupHistory history, SimulatedTimeline timel
     // What each receiver knows, and whether the cluster has recorded that. If an alarm ends before the answer to its
     // first message arrives, the receiver is not told.
     private readonly SortedDictionary<string, SortedDictionary<string, bool>> _told = new(StringComparer.Ordinal);
+    private long _revision;
+
+    /// <summary>The group that stores the alarms.</summary>
+    public static GroupId Group { get; } = new(1);
+
+    /// <summary>The keys of the alarms.</summary>
+    public static AlarmKeys Keys { get; } = new("/sampan");
 
     /// <summary>The number of changes.</summary>
     public long Changes { get; private set; }
 
-    /// <summary>An item was written or deleted.</summary>
-    public void Changed(string name, string item, bool isDeleted)
+    /// <inheritdoc/>
+    public void OnReset(long revision)
     {
-        Changes++;
-        if (!_items.TryGetValue(name, out var items))
-        {
-            _items[name] = items = new SortedSet<string>(StringComparer.Ordinal);
-        }
-
-        if (isDeleted)
-        {
-            items.Remove(item);
-        }
-        else if (items.Add(item) && items.Count == 1)
-        {
-            _since[name] = timeline.Now;
-        }
+        // Another replica has reported these revisions.
     }
 
-    /// <summary>The cluster has recorded what a receiver knows.</summary>
-    public void Recorded(string receiver, string value)
+    /// <inheritdoc/>
+    public void OnRevision(long revision, ReadOnlyMemory<KeyChange> changes)
     {
-        if (_told.TryGetValue(receiver, out var told))
+        // The first replica that applies a revision reports it.
+        if (revision <= _revision)
         {
-            foreach (var name in told.Keys.ToArray())
+            return;
+        }
+
+        _revision = revision;
+        var announced = Keys.AnnouncedTo(string.Empty);
+        foreach (var change in changes.Span)
+        {
+            var key = Encoding.UTF8.GetString(change.Version.Key.Span);
+            if (key.StartsWith(announced, StringComparison.Ordinal))
             {
-                told[name] |= value.Contains($"\"{name}\"", StringComparison.Ordinal);
+                Recorded(key[announced.Length..], Encoding.UTF8.GetString(change.Version.Value.Span));
+            }
+            else if (Keys.Split(key) is var (name, item))
+            {
+                Changed(name, item, change.Version.IsTombstone);
             }
         }
     }
@@ -87,5 +98,36 @@ internal sealed class AlarmChecker(GroupHistory history, SimulatedTimeline timel
             ? null
             : $"{receiver} knows the alarms [{string.Join(", ", known.Keys)}], but the cluster has "
                 + $"[{string.Join(", ", active)}]";
+    }
+
+    // An item was written or deleted.
+    private void Changed(string name, string item, bool isDeleted)
+    {
+        Changes++;
+        if (!_items.TryGetValue(name, out var items))
+        {
+            _items[name] = items = new SortedSet<string>(StringComparer.Ordinal);
+        }
+
+        if (isDeleted)
+        {
+            items.Remove(item);
+        }
+        else if (items.Add(item) && items.Count == 1)
+        {
+            _since[name] = timeline.Now;
+        }
+    }
+
+    // The cluster has recorded what a receiver knows.
+    private void Recorded(string receiver, string value)
+    {
+        if (_told.TryGetValue(receiver, out var told))
+        {
+            foreach (var name in told.Keys.ToArray())
+            {
+                told[name] |= value.Contains($"\"{name}\"", StringComparison.Ordinal);
+            }
+        }
     }
 }

@@ -4,19 +4,18 @@ using Sampan.Simulation.Workloads;
 
 namespace Sampan.Simulation.Parts;
 
-/// <summary>Leases, whose holders use locks and elections, or execute sagas.</summary>
+/// <summary>Leases, whose holders use locks and elections, or raise alarms.</summary>
 internal sealed class LeasePart(SimulationWorld world) : ProductPart(world)
 {
-    /// <summary>Checks the sagas; null if there are none.</summary>
-    public SagaChecker? Sagas { get; } = world.Shape.Workload == SimulatedWorkload.Sagas
-        && world.Checkers[SagaChecker.Group].History is var history
-        ? new SagaChecker(history, new AlarmChecker(history, world.Timeline))
+    // Null in the workload without alarms.
+    private readonly AlarmChecker? _alarms = world.Shape.Workload == SimulatedWorkload.Alarms
+        ? new AlarmChecker(world.Checkers[AlarmChecker.Group].History, world.Timeline)
         : null;
 
     /// <inheritdoc/>
-    public override MachineUnderTest NewMachine() => LeaseHolders.NewMachine(World, Sagas);
+    public override MachineUnderTest NewMachine() => LeaseHolders.NewMachine(World, _alarms);
 
     /// <inheritdoc/>
     public override IPartClients NewClients(RegisterClients clients, Prng prng) =>
-        new LeaseHolders(World, clients, Sagas, prng);
+        new LeaseHolders(World, clients, _alarms, prng);
 }

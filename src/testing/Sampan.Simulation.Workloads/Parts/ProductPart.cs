@@ -15,7 +15,7 @@ internal abstract class ProductPart(SimulationWorld world) : SimulatedPart
     {
         _ when world.Options.Machine is not null => new EnginePart(world),
         SimulatedWorkload.Etcd => new EtcdPart(world),
-        SimulatedWorkload.Leases or SimulatedWorkload.Sagas => new LeasePart(world),
+        SimulatedWorkload.Leases or SimulatedWorkload.Alarms => new LeasePart(world),
         SimulatedWorkload.Regions or SimulatedWorkload.Transactions => new RegionPart(world),
         SimulatedWorkload.Queue => new QueuePart(world),
         SimulatedWorkload.ConsumerGroups => new ConsumerPart(world),

@@ -5,7 +5,7 @@ using Sampan.Regions.Machine.Routing;
 using Sampan.Regions.Machine.Writes;
 using Sampan.Routing;
 using Sampan.Simulation.Checks;
-using Sampan.Simulation.Sagas;
+using Sampan.Simulation.Programs;
 using Sampan.Simulation.Transactions;
 using Sampan.Simulation.Workloads;
 

@@ -4,7 +4,7 @@ using Sampan.Regions.Machine.Format;
 using Sampan.Regions.Machine.Transactions;
 using Sampan.Regions.Transactions;
 using Sampan.Sessions;
-using Sampan.Simulation.Sagas;
+using Sampan.Simulation.Programs;
 
 namespace Sampan.Simulation.Transactions;
 

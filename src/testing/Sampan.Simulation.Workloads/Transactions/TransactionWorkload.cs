@@ -5,8 +5,8 @@ using Sampan.Regions.Machine.Format;
 using Sampan.Regions.Machine.Transactions;
 using Sampan.Regions.Transactions;
 using Sampan.Routing;
+using Sampan.Simulation.Programs;
 using Sampan.Simulation.Regions;
-using Sampan.Simulation.Sagas;
 using Sampan.Simulation.Stores;
 using Sampan.Simulation.Workloads;
 

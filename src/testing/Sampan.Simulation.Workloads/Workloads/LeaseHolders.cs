@@ -6,8 +6,8 @@ using Sampan.Etcd.Runtime.Leases;
 using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Protocol.Etcd;
+using Sampan.Simulation.Alarms;
 using Sampan.Simulation.Checks;
-using Sampan.Simulation.Sagas;
 using Sampan.Simulation.Stores;
 using Sampan.Testing.Workers;
 
@@ -20,7 +20,6 @@ namespace Sampan.Simulation.Workloads;
 internal sealed class LeaseHolders : IPartClients
 {
     private const int HoldersPerGroup = 6;
-    private const int Programs = 3;
     private const long TtlSeconds = 1;
 
     private static readonly TimeSpan _checkInterval = TimeSpan.FromMilliseconds(50);
@@ -35,23 +34,23 @@ internal sealed class LeaseHolders : IPartClients
     private bool _hasStopped;
 
     /// <summary>Creates clients without leases.</summary>
-    public LeaseHolders(SimulationWorld world, RegisterClients clients, SagaChecker? sagas, Prng prng)
+    public LeaseHolders(SimulationWorld world, RegisterClients clients, AlarmChecker? alarms, Prng prng)
     {
         _world = world;
         _clients = clients;
         _prng = prng;
-        _users = sagas is not null
-            ? new SagaPrograms(world, clients, sagas, prng.Fork())
+        _users = alarms is not null
+            ? new AlarmSources(world, clients, alarms, prng.Fork())
             : new LockClients(world, clients, prng.Fork());
-        foreach (var group in world.Groups.Keys.Where(group => sagas is null || group == SagaChecker.Group))
+        foreach (var group in world.Groups.Keys.Where(group => alarms is null || group == AlarmChecker.Group))
         {
-            var count = sagas is null ? HoldersPerGroup : Programs;
+            var count = alarms is null ? HoldersPerGroup : 1;
             _holders.AddRange(Enumerable.Range(1, count).Select(number => new LeaseHolder(group, number)));
         }
     }
 
     /// <summary>The state machines of a run.</summary>
-    public static MachineUnderTest NewMachine(SimulationWorld world, SagaChecker? sagas)
+    public static MachineUnderTest NewMachine(SimulationWorld world, AlarmChecker? alarms)
     {
         var checkers = world.Checkers.ToDictionary(
             pair => pair.Key, pair => new LeaseEndChecker(pair.Value.History, world.Shape.ClockRatePpmMax));
@@ -68,7 +67,7 @@ internal sealed class LeaseHolders : IPartClients
                 if (!runtimes.TryGetValue((process, group), out var own))
                 {
                     own = new StoreRuntime(
-                        process, _checkInterval, group == SagaChecker.Group ? sagas : null);
+                        process, _checkInterval, group == AlarmChecker.Group ? alarms : null);
                     runtimes.Add((process, group), own);
                 }
 
@@ -102,7 +101,7 @@ internal sealed class LeaseHolders : IPartClients
     /// <inheritdoc/>
     public void AwaitEnd(Recovery recovery)
     {
-        if (_users is SagaPrograms)
+        if (_users is AlarmSources)
         {
             recovery.BeginWait(times: 10);
         }
@@ -114,7 +113,7 @@ internal sealed class LeaseHolders : IPartClients
     /// <inheritdoc/>
     public void AwaitCleanup(Recovery recovery)
     {
-        recovery.BeginWait(_users is SagaPrograms ? 4 : 1);
+        recovery.BeginWait(_users is AlarmSources ? 4 : 1);
         recovery.Await(HaveAllEnded, DescribeRest);
     }
 

@@ -23,7 +23,7 @@ internal static class RestoredDisk
     public static bool Draw(SimulationOptions options, ClusterShape shape) =>
         // Its own random numbers, so that the rest of a run does not depend on it.
         options.HasFaults && shape is { Groups: 1, HasDurableMachines: false }
-        && shape.Workload is not (SimulatedWorkload.Leases or SimulatedWorkload.Sagas or SimulatedWorkload.Regions
+        && shape.Workload is not (SimulatedWorkload.Leases or SimulatedWorkload.Alarms or SimulatedWorkload.Regions
             or SimulatedWorkload.Queue or SimulatedWorkload.ConsumerGroups or SimulatedWorkload.Transactions)
         && new Prng(options.Seed + 0x4E5).Chance(1, 6);
 

@@ -258,7 +258,7 @@ internal sealed class StoreLifecycle : IWorkerAlarm
     // An entry has all keys that move, two batches of messages, the members of a consumer group, or all alarms.
     private static int CommandBytesOf(SimulationWorld world) => world.Shape.Workload switch
     {
-        SimulatedWorkload.Regions or SimulatedWorkload.Transactions or SimulatedWorkload.Sagas => 8192,
+        SimulatedWorkload.Regions or SimulatedWorkload.Transactions or SimulatedWorkload.Alarms => 8192,
         SimulatedWorkload.ConsumerGroups => 14_000,
         SimulatedWorkload.Queue => 4096,
         _ => 1024,

@@ -3,7 +3,10 @@ using System.Net.Http.Json;
 using System.Text;
 using System.Text.Json.Nodes;
 using Google.Protobuf;
+using Sampan.Earlier;
+using Sampan.Persistence;
 using Sampan.Protocol.Etcd;
+using Sampan.Records;
 using Sampan.TestClusters;
 
 namespace Sampan.Server.Tests.Page;
@@ -34,6 +37,7 @@ public sealed class ConsoleViewTests : IAsyncLifetime, IAsyncDisposable
     {
         await _store.PutAsync("/sampan/alarms/disk/1", "full");
         await _store.PutAsync("/sampan/sagas/order/open/1", OpenSaga + "}");
+        await _store.PutAsync("/moved/sagas/order/moved", "done");
         foreach (var name in (string[])["root", "ann"])
         {
             await PostAsync("auth/user/add", new { name, password = "right" });
@@ -47,13 +51,18 @@ public sealed class ConsoleViewTests : IAsyncLifetime, IAsyncDisposable
             await PostAsync("auth/role/grant", new { name = "ann", perm });
         }
 
+        var moved = new { permType = "READ", key = Bytes("/moved/"), range_end = Bytes("/moved0") };
+        await PostAsync("auth/role/grant", new { name = "ann", perm = moved });
         await PostAsync("auth/enable", new { });
         await RefuseAsync("user name is empty", "alarms/list");
         var login = await PostAsync("auth/authenticate", new { name = "ann", password = "right" });
         _store.Http.DefaultRequestHeaders.TryAddWithoutValidation("Authorization", $"{login["token"]}");
 
         Assert.Single((await AskAsync("sagas/list"))["rows"]!.AsArray());
-        await RefuseAsync("permission denied", "sagas/repair", "action=undo", "name=order", "id=1", "seen=u/pay");
+        var shown = await AskAsync("sagas/show", "name=order", "id=1");
+        Assert.False((bool)shown["mayChange"]!);
+        await RefuseAsync("permission denied", "sagas/repair", RepairOf(shown, "undo"));
+        await RefuseAsync("may not read the key", "sagas/show", "root=/moved", "name=order", "id=1");
         await RefuseAsync("permission denied", "config/list");
         await RefuseAsync("permission denied", "sagas/list", "root=/other");
         await RefuseAsync("role root", "regions/list");
@@ -132,8 +141,10 @@ public sealed class ConsoleViewTests : IAsyncLifetime, IAsyncDisposable
         await AskAsync("config/publish", [.. edit, "labels=zone=a"]);
     }
 
-    [Fact]
-    public async Task The_pages_of_a_search_have_each_saga_once()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task The_pages_of_a_search_have_each_saga_once(bool isMoved)
     {
         // A revision has several sagas, and the ranges have more than one read returns.
         var all = Enumerable.Range(0, 1_500).ToArray();
@@ -142,6 +153,8 @@ public sealed class ConsoleViewTests : IAsyncLifetime, IAsyncDisposable
             await _store.CallAsync<TxnRequest, TxnResponse>(new() { Success = { ids.Select(PutOf) } });
         }
 
+        await (isMoved ? Task.WhenAll(MoveAsync("a0"), MoveAsync("a1")) : Task.CompletedTask);
+        Assert.Equal("failing", $"{(await AskAsync("sagas/list"))["rows"]![4]!["state"]}");
         Assert.Equal(all, await FindAsync());
         Assert.Equal(all.Where(id => id % 3 != 0), await FindAsync("state=undone"));
         Assert.Equal(all.Where(id => id % 300 == 0), await FindAsync("state=failing"));
@@ -159,7 +172,7 @@ public sealed class ConsoleViewTests : IAsyncLifetime, IAsyncDisposable
         async Task<List<int>> FindAsync(params string[] conditions)
         {
             var found = new List<int>();
-            for (var next = "0"; next is not null;)
+            for (var next = string.Empty; next is not null;)
             {
                 var page = await AskAsync("sagas/list", [.. conditions, $"before={next}"]);
                 found.AddRange(page["rows"]!.AsArray().Select(row => int.Parse($"{row!["id"]}", provider: null)));
@@ -171,14 +184,28 @@ public sealed class ConsoleViewTests : IAsyncLifetime, IAsyncDisposable
     }
 
     [Fact]
+    public async Task A_request_is_stored_once_and_an_earlier_dialog_does_not_replace_it()
+    {
+        await _store.PutAsync("/sampan/sagas/order/open/1", OpenSaga + "}");
+        await MoveAsync("order");
+        var shown = await AskAsync("sagas/show", "name=order", "id=1");
+        var resolve = RepairOf(shown, "resolve");
+
+        await AskAsync("sagas/repair", resolve);
+        Assert.Equal("The request was stored before.", $"{(await AskAsync("sagas/repair", resolve))["done"]}");
+        await RefuseAsync("has changed meanwhile", "sagas/repair", RepairOf(shown, "retry"));
+
+        Assert.Equal("resolve", $"{(await AskAsync("sagas/show", "name=order", "id=1"))["request"]!["action"]}");
+    }
+
+    [Fact]
     public async Task A_request_for_a_saga_applies_only_to_the_call_that_the_user_has_seen()
     {
         await _store.PutAsync("/sampan/sagas/order/open/1", OpenSaga + "}");
         var shown = await AskAsync("sagas/show", "name=order", "id=1");
         await _store.PutAsync("/sampan/sagas/order/open/1", OpenSaga + ""","position":1}""");
 
-        var seen = $"seen={shown["seen"]}";
-        await RefuseAsync("has continued", "sagas/repair", "action=resolve", "reason=a", "name=order", "id=1", seen);
+        await RefuseAsync("has changed meanwhile", "sagas/repair", RepairOf(shown, "resolve"));
 
         // A record of release 0.3 has no past calls.
         shown = await AskAsync("sagas/show", "name=order", "id=1");
@@ -218,6 +245,24 @@ public sealed class ConsoleViewTests : IAsyncLifetime, IAsyncDisposable
     }
 
     private static byte[] Bytes(string text) => Encoding.UTF8.GetBytes(text);
+
+    private static string[] RepairOf(JsonNode shown, string action) =>
+    [
+        $"action={action}", "reason=a", "name=order", "id=1", $"revision={shown["revision"]}",
+        $"actionId={Guid.NewGuid():N}",
+    ];
+
+    private async Task MoveAsync(string saga)
+    {
+        using var connection = new EtcdConnection(new EtcdClientOptions
+        {
+            Endpoints = [$"{_store.Http.BaseAddress}"],
+            RequestTimeout = TimeSpan.FromMinutes(2),
+        });
+        using var keys = new SagaConnection(connection);
+        var store = new SagaStore(new SagaKeys("/sampan", saga), keys.Storage, warnings: null);
+        Assert.Null(await new SagaMigration(connection, store).TryRunAsync(default));
+    }
 
     // Returns the fields of an edit that begins now.
     private async Task<string[]> EditAsync(string text)

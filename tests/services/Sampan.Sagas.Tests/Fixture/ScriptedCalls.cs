@@ -29,10 +29,13 @@ internal sealed class ScriptedCalls : ISagaCalls
     /// <summary>Which calls never return, and ignore their token.</summary>
     public Func<string, CancellationToken, bool> Hangs { get; set; } = (_, _) => false;
 
-    public string? FindObstacle(SagaRecord record) =>
-        record.Steps.Any(step => step.Name is "new") ? "the step new is missing" : null;
+    /// <summary>Whether this version has the step <c>new</c>.</summary>
+    public bool HasNewStep { get; init; }
 
-    public Task<CallOutcome> CallAsync(OpenSaga saga, SagaPosition at, CancellationToken stop)
+    public string? FindObstacle(SagaRecord record) =>
+        !HasNewStep && record.Steps.Any(step => step.Name is "new") ? "the step new is missing" : null;
+
+    public Task<CallOutcome> CallAsync(SagaEntry saga, SagaPosition at, CancellationToken stop)
     {
         stop.ThrowIfCancellationRequested();
         var name = $"{saga.Record.Steps[at.Step].Name}{(at.State == SagaState.Undoing ? "/undo" : string.Empty)}";

@@ -10,53 +10,64 @@ namespace Sampan.Sagas.Tests.Records;
 public sealed class StoredSagaTests
 {
     // An open saga, a result, and a result with the optional members values and noEffect, all in format 1.
-    // Then an open saga and a result in format 2, and the same in format 3.
-    private static readonly string[] _examples = File.ReadAllLines(
+    // Then an open saga and a result in each of the formats 2, 3 and 4.
+    internal static string[] Examples { get; } = File.ReadAllLines(
         Path.Combine(AppContext.BaseDirectory, "Sampan.Sagas.Tests/stored-examples.txt"));
 
     [Fact]
     public void Stored_sagas_are_read_and_kept_with_members_of_later_versions()
     {
-        var open = SagaJson.ParseOpen(KeyOf(_examples[0]));
+        var open = Parse(Examples[0]);
         Assert.Equal(
             (SagaState.Undoing, 0, "withdraw", "Retry"),
             (open?.State, open?.Position, open?.Steps[0].Name, $"{open?.Operator?.Action}"));
-        Assert.Equal(_examples[0], JsonSerializer.Serialize(open, SagaJson.Readable.SagaRecord));
+        Assert.Equal(Examples[0], TextOf(open));
 
-        var ended = SagaJson.ParseEnded(KeyOf(_examples[1]));
+        var ended = EarlierRecords.ParseEnded(KeyOf(Examples[1]));
         Assert.Equal((SagaState.Undone, "ann"), (ended?.State, ended?.Operator?.By));
-        Assert.Equal(_examples[1], JsonSerializer.Serialize(ended, SagaJson.Readable.EndedSaga));
     }
 
     [Fact]
     public void A_result_keeps_the_values_of_its_input_and_the_refusal_of_an_operator()
     {
-        var (open, ended) = (SagaJson.ParseOpen(KeyOf(_examples[0])), SagaJson.ParseEnded(KeyOf(_examples[2])));
-        Assert.Equal(InputValues.HashOf(Assert.IsType<SagaRecord>(open).Input), ended?.Values);
+        var (open, ended) = (Parse(Examples[0]), EarlierRecords.ParseEnded(KeyOf(Examples[2])));
+        Assert.Equal(InputValues.HashOf(Assert.IsType<SagaRecord>(open).Input), ended?.InputHash);
         Assert.Equal("refuse", ended?.Operator?.Command);
-        Assert.Equal(_examples[2], JsonSerializer.Serialize(ended, SagaJson.Readable.EndedSaga));
     }
 
     [Fact]
     public void Format_2_has_results_signals_and_a_step_at_the_end()
     {
-        var open = Assert.IsType<SagaRecord>(SagaJson.ParseOpen(KeyOf(_examples[3])));
+        var open = Assert.IsType<SagaRecord>(Parse(Examples[3]));
         Assert.Null(open.More);
         Assert.Equal((SagaState.Undoing, TimeSpan.FromDays(3)), (open.ShownState, open.Steps[1].Wait));
-        Assert.Equal(_examples[3], JsonSerializer.Serialize(open, SagaJson.Readable.SagaRecord));
-        var ended = SagaJson.ParseEnded(KeyOf(_examples[4]));
-        Assert.Equal(_examples[4], JsonSerializer.Serialize(ended, SagaJson.Readable.EndedSaga));
+        Assert.Equal(Examples[3], TextOf(open));
+        var ended = EarlierRecords.ParseEnded(KeyOf(Examples[4]));
+        Assert.Equal(("""{"code":"F7"}""", 1), (ended?.Results?["flight"].GetRawText(), ended?.Signals?.Count));
     }
 
     [Fact]
     public void Format_3_has_items_confirmations_and_the_marks_of_a_restore()
     {
-        var open = Assert.IsType<SagaRecord>(SagaJson.ParseOpen(KeyOf(_examples[5])));
+        var open = Assert.IsType<SagaRecord>(Parse(Examples[5]));
         Assert.Null(open.More ?? open.Steps[0].More ?? open.Steps[2].More);
         Assert.Equal(new("acme", "crm", "5f0c19e2ab345678"), Tenants.Tenant.Parse(open.Tenant));
-        Assert.Equal(_examples[5], JsonSerializer.Serialize(open, SagaJson.Readable.SagaRecord));
-        var ended = SagaJson.ParseEnded(KeyOf(_examples[6]));
-        Assert.Equal(_examples[6], JsonSerializer.Serialize(ended, SagaJson.Readable.EndedSaga));
+        Assert.Equal(Examples[5], TextOf(open));
+        var ended = EarlierRecords.ParseEnded(KeyOf(Examples[6]));
+        Assert.Equal((open.Tenant, "17"), (ended?.Tenant, ended?.Id));
+    }
+
+    [Theory]
+    [InlineData(7, "/sampan/sagas/pay/b/45/due/01a394d0aa00/17")]
+    [InlineData(8, "/sampan/sagas/pay/b/45/end/01a394d0aa00/17")]
+    public void Format_4_has_one_record_for_the_whole_life_of_a_saga(int example, string entry)
+    {
+        var record = Assert.IsType<SagaRecord>(Parse(Examples[example]));
+        var keys = new SagaKeys("/sampan", "pay");
+
+        Assert.Null(record.More ?? record.Steps.Select(step => step.More).FirstOrDefault(more => more is not null));
+        Assert.Equal(Examples[example], TextOf(record));
+        Assert.Equal(("/sampan/sagas/pay/b/45/id/17", entry), (keys.RecordOf("17"), keys.EntryOf("17", record)));
     }
 
     [Theory]
@@ -83,23 +94,15 @@ public sealed class StoredSagaTests
         // The options of ASP.NET Core escape other characters than those of the cluster.
         var input = JsonSerializer.SerializeToElement(
             new { name = "张三 & <Jörg>", amount = 1.50m }, JsonSerializerOptions.Web);
-        var ended = new EndedSaga { Input = "cb3eaae23105dedd" };
 
-        Assert.True(EarlierInputs.Matches(ended, input));
-        Assert.False(EarlierInputs.Matches(ended, JsonElement.Parse("1")));
+        Assert.Equal("cb3eaae23105dedd", EarlierInputs.HashOf(input));
+        Assert.Equal("f1b2c3d4e5f60718", EarlierRecords.ParseEnded(KeyOf(Examples[1]))?.InputTextHash);
     }
 
-    /// <summary>Version 0.4 takes a result without this member for damage.</summary>
-    [Fact]
-    public void A_new_result_has_the_hash_of_its_text()
-    {
-        var input = JsonElement.Parse("""{"name":"张三 & <Jörg>","amount":1.50}""");
-        var record = new SagaRecord { Uuid = "0198", Steps = [new() { Name = "pay" }], Input = input };
-        Assert.Contains(
-            "\"input\":\"cb3eaae23105dedd\"",
-            JsonSerializer.Serialize(EndedSaga.Of(record, input, now: default), SagaJson.Readable.EndedSaga),
-            StringComparison.Ordinal);
-    }
+    internal static string TextOf(SagaRecord? record) => JsonSerializer.Serialize(record, SagaJson.Readable.SagaRecord);
+
+    private static SagaRecord? Parse(string value) =>
+        RecordReader.Read(KeyOf(value), SagaJson.Readable.SagaRecord, SagaJson.FindDamage);
 
     private static EtcdKeyValue KeyOf(string value) => new(new KeyValue { Value = ByteString.CopyFromUtf8(value) });
 }

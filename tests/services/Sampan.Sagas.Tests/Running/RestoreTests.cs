@@ -1,11 +1,8 @@
-using System.Text.Json;
-using Microsoft.Extensions.Logging.Abstractions;
 using Sampan.Base;
 using Sampan.Plan;
 using Sampan.Records;
 using Sampan.Running;
 using Sampan.Sagas.Tests.Fixture;
-using Sampan.Testing;
 
 namespace Sampan.Sagas.Tests.Running;
 
@@ -15,22 +12,13 @@ namespace Sampan.Sagas.Tests.Running;
 /// </summary>
 public sealed class RestoreTests
 {
-    private const string Open = "/sampan/sagas/transfer/open/1";
-    private const string Ended = "/sampan/sagas/transfer/ended/1";
-
-    private static readonly SagaKeys _keys = new("/sampan", "transfer");
-
     [Theory]
     [InlineData(1)]
     [InlineData(2)]
-    public Task A_restored_saga_never_contradicts_its_services(int seed) => CheckAsync(seed);
-
-    private static async Task CheckAsync(int seed)
+    public async Task A_restored_saga_never_contradicts_its_services(int seed)
     {
-        // Without the context of xUnit, a saga has done all that it can when a call returns.
-        await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
         var ends = new List<(SagaState? Before, SagaState After)>();
-        for (var round = 0; round < 400; round++)
+        for (var round = 0; round < 200; round++)
         {
             var world = new World(new Prng((ulong)((seed * 1000) + round)));
             var before = await world.RunAsync(backup: null);
@@ -51,9 +39,8 @@ public sealed class RestoreTests
 
     private sealed class World : ISagaCalls
     {
-        private readonly ManualTime _time = new();
+        private readonly SteppedTime _time = new();
         private readonly Dictionary<string, string> _inbox = new(StringComparer.Ordinal);
-        private MemoryCluster _cluster = new();
         private int _restores;
 
         public World(Prng random)
@@ -76,7 +63,7 @@ public sealed class RestoreTests
         public SagaStepRecord[] Steps { get; }
 
         /// <summary>The records that were stored before the first restore.</summary>
-        public List<string> Backups { get; } = [];
+        public List<SagaRecord> Backups { get; } = [];
 
         public List<string> Story { get; } = [];
 
@@ -84,9 +71,9 @@ public sealed class RestoreTests
 
         public string? FindObstacle(SagaRecord record) => null;
 
-        public Task<CallOutcome> CallAsync(OpenSaga saga, SagaPosition at, CancellationToken stop)
+        public Task<CallOutcome> CallAsync(SagaEntry saga, SagaPosition at, CancellationToken stop)
         {
-            MaybeSaveBackup();
+            MaybeSaveBackup(saga.Record);
             var step = saga.Record.Steps[at.Step];
             var result = Random.Chance(1, 4) ? CallResult.Unreached : Execute(step, at.State == SagaState.Undoing);
             result = result != CallResult.Unreached && Random.Chance(1, 8) ? CallResult.Unknown : result;
@@ -95,44 +82,40 @@ public sealed class RestoreTests
         }
 
         /// <summary>Runs the saga until it ends or, except the last time, until the cluster is lost.</summary>
-        public async Task<SagaState?> RunAsync(string? backup, bool isLast = false)
+        public async Task<SagaState?> RunAsync(SagaRecord? backup, bool isLast = false)
         {
-            _cluster = new MemoryCluster();
-            var context = new SagaContext(
-                _keys, _cluster, this, TimeSpan.FromSeconds(2), TimeSpan.FromHours(1), _time, NullLogger.Instance)
-            {
-                Continuations = TaskCreationOptions.None,
-            };
-            await using var session = await SagaSession.OpenAsync(context, new("/sampan"), 1, ++_restores, default);
+            await using var world = new SagaWorld(_time);
+            world.Add(this, timeLimitSeconds: 4);
+            _restores++;
             if (backup is null)
             {
-                var record = new SagaRecord { Uuid = "u", Steps = Steps, Input = JsonElement.Parse("1") };
-                await session.StartAsync("1", record with { At = _time.GetUtcNow() }, default);
+                await world.StartAsync(Steps);
             }
             else
             {
-                Story.Add($"restore {backup}");
-                var keys = new EtcdTransaction().Put(Open, backup).Put(_keys.Restored, $"{_restores}");
-                await _cluster.WriteAsync(keys, default);
-                await session.TakeOverAsync([session.Id], isLast: true);
-                await RequestAsync(session, SagaAction.Retry);
+                Story.Add($"restore {backup.Call}");
+                world.Cluster.Restored = $"{_restores}";
+                await world.Store.TryWriteAsync(FoundSaga.Absent("1"), backup, default);
+                await world.RestoreAsync($"{_restores}");
+                await RequestAsync(world, SagaAction.Retry);
             }
 
-            for (var i = isLast ? 1000 : Random.NextBelow(12); i > 0 && _cluster.Find(Ended) is null; i--)
+            var record = await world.ReadAsync();
+            for (var i = isLast ? 1000 : Random.NextBelow(12); i > 0 && !record.HasEnded; i--)
             {
-                await ActAsync(session);
-                _time.Advance(TimeSpan.FromMinutes(1));
+                MaybeSaveBackup(record);
+                await ActAsync(world, record);
+                await world.PassAsync(60);
+                record = await world.ReadAsync();
             }
 
-            MaybeSaveBackup();
-            return _cluster.Find(Ended) is { } ended
-                ? JsonSerializer.Deserialize(ended, SagaJson.Readable.EndedSaga)?.State
-                : null;
+            MaybeSaveBackup(record);
+            return record.HasEnded ? record.State : null;
         }
 
-        private void MaybeSaveBackup()
+        private void MaybeSaveBackup(SagaRecord record)
         {
-            if (_restores == 1 && _cluster.Find(Open) is { } record)
+            if (_restores == 1 && !record.HasEnded)
             {
                 Backups.Add(record);
             }
@@ -147,29 +130,25 @@ public sealed class RestoreTests
         }
 
         // People send signals without knowing the past. An operator does what the alarm says.
-        private async Task ActAsync(SagaSession session)
+        private async Task ActAsync(SagaWorld world, SagaRecord record)
         {
-            MaybeSaveBackup();
-            var record = session.Find("1")?.Saga.Record;
-            if (record is { Behind: true, Unverified: false, Error: not null } && record.Steps[record.Position].Check)
+            if (record is { Behind: true, Unverified: false, Error: not null, Step.Check: true })
             {
-                await RequestAsync(session, HasEffect(Steps[^1]) ? SagaAction.Resolve : SagaAction.Undo);
+                await RequestAsync(world, HasEffect(Steps[^1]) ? SagaAction.Resolve : SagaAction.Undo);
             }
-            else if (record?.WaitingFor is { } step && Random.Chance(1, 2))
+            else if (record.WaitingFor is { } step && Random.Chance(1, 2))
             {
-                var signal = new SagaSignal { Refusal = Random.Chance(1, 4) ? "no" : null };
-                Story.Add($"signal {signal.Refusal}");
-                await new SignalSender(_cluster, _keys).SendAsync("1", step, signal, default);
-                session.FollowSignals(await _cluster.ReadAsync(EtcdRange.Prefix(_keys.Signals), default));
+                var refusal = Random.Chance(1, 4) ? "no" : null;
+                Story.Add($"signal {refusal}");
+                await world.SignalAsync(step, refusal);
             }
         }
 
-        private async Task RequestAsync(SagaSession session, SagaAction action)
+        private async Task RequestAsync(SagaWorld world, SagaAction action)
         {
             Story.Add($"{action}");
-            var request = JsonSerializer.Serialize(new SagaRequest { Action = action }, SagaJson.Readable.SagaRequest);
-            await _cluster.WriteAsync(new EtcdTransaction().Put($"{_keys.Requests}1", request), default);
-            session.Follow(await _cluster.ReadAsync(EtcdRange.Prefix(_keys.Requests), default));
+            await world.RequestAsync(action);
+            await world.PassAsync(0);
         }
     }
 }

@@ -1,4 +1,5 @@
 using Sampan.SagaFaults.Tests.Programs;
+using Sampan.TestSupport;
 
 namespace Sampan.SagaFaults.Tests.Fixture;
 
@@ -47,8 +48,9 @@ internal sealed class FaultRound(SagaSystem system, int number)
 
         message.Release();
         system.Calls.Repair(failing, FailingUndo);
-        await system.UntilAsync($"{SagaSystem.SagaKeys}ended/", keys =>
-            _sagas.TrueForAll(saga => keys.Find($"{SagaSystem.SagaKeys}ended/{saga}") is not null));
+        await system.WaitAsync(_ => Poll.UntilAsync(
+            system.Sagas.ReadStatesAsync,
+            states => _sagas.TrueForAll(saga => StoredSagas.HasEnded(states.GetValueOrDefault(saga)))));
         await EndAsync(fault);
         await system.WaitAsync(cancellation => system.Messages.UntilAsync(alarm, cancellation));
         await system.Alarms.EndAllAsync(alarm);

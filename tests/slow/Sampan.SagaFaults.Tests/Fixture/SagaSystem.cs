@@ -1,6 +1,5 @@
 using System.Globalization;
 using System.Net.Http.Json;
-using System.Text.Json;
 using Microsoft.EntityFrameworkCore;
 using Sampan.SagaFaults.Tests.Programs;
 using Sampan.TestClusters;
@@ -16,9 +15,6 @@ internal sealed class SagaSystem : IAsyncDisposable
 {
     /// <summary>The beginning of the keys of alarms.</summary>
     public const string AlarmKeys = "/sampan/alarms/";
-
-    /// <summary>The beginning of the keys of sagas.</summary>
-    public const string SagaKeys = "/sampan/sagas/transfer/";
 
     private static readonly string[] _names = ["a", "b", "c"];
 
@@ -37,6 +33,7 @@ internal sealed class SagaSystem : IAsyncDisposable
         string[] endpoints = [.. _cluster.Members.Select(member => member.Endpoint.ToString())];
         _connection = new EtcdConnection(new EtcdClientOptions { Endpoints = endpoints });
         Alarms = new ClusterAlarms(_connection);
+        Sagas = new StoredSagas(_cluster, "transfer");
         Banks = [.. _names.Select(name => new ServiceProcess("bank", DatabaseOf(name)))];
         Calls = new BankCalls(bank => Banks[Array.IndexOf(_names, bank)].Address);
         Settings =
@@ -52,6 +49,9 @@ internal sealed class SagaSystem : IAsyncDisposable
 
     /// <summary>Reads and changes the alarms.</summary>
     public ClusterAlarms Alarms { get; }
+
+    /// <summary>Reads the sagas.</summary>
+    public StoredSagas Sagas { get; }
 
     /// <summary>The calls of the sagas.</summary>
     public BankCalls Calls { get; }
@@ -140,18 +140,6 @@ internal sealed class SagaSystem : IAsyncDisposable
         return ((await context.Accounts.SingleAsync()).Balance, changes.ToLookup(one => one.Saga, one => one.Step));
     }
 
-    /// <summary>Returns the states of the sagas that have ended.</summary>
-    public async Task<IReadOnlyDictionary<string, string?>> ReadStatesAsync()
-    {
-        var prefix = $"{SagaKeys}ended/";
-        var keys = await _connection.ReadAsync(EtcdRange.Prefix(prefix), CancellationToken.None);
-        return keys.All.Values.ToDictionary(key => key.Key[prefix.Length..], key =>
-        {
-            using var saga = JsonDocument.Parse(key.Text);
-            return saga.RootElement.GetProperty("state").GetString();
-        });
-    }
-
     /// <inheritdoc/>
     public async ValueTask DisposeAsync()
     {
@@ -162,6 +150,7 @@ internal sealed class SagaSystem : IAsyncDisposable
             process.Dispose();
         }
 
+        Sagas.Dispose();
         _connection.Dispose();
         _cluster.Dispose();
         _http.Dispose();

@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using System.Text.Json;
 using Confluent.Kafka;
 using Microsoft.EntityFrameworkCore;
 using Sampan.SagaFaults.Tests.Fixture;
@@ -12,14 +11,13 @@ namespace Sampan.SagaFaults.Tests.Registrations;
 /// <summary>Three members, PostgreSQL, and two instances of <see cref="RegistrationProgram"/>.</summary>
 internal sealed class RegistrationSystem : IDisposable
 {
-    private const string SagaKeys = "/sampan/sagas/admission/";
-
     private static readonly TimeSpan _kafkaLimit = TimeSpan.FromMinutes(1);
 
     private readonly string _folder = Directory.CreateTempSubdirectory("registrations-").FullName;
     private readonly MemberCluster _cluster = new(flags: member => ["--listen-kafka-address", member.KafkaAddress]);
     private readonly PostgresServer _postgres = new(port: null, isDurable: false, "max_connections = 250");
     private readonly EtcdConnection _connection;
+    private readonly StoredSagas _sagas;
     private volatile IReadOnlyList<ServiceProcess> _listening = [];
 
     /// <summary>Starts the members and the database.</summary>
@@ -27,6 +25,7 @@ internal sealed class RegistrationSystem : IDisposable
     {
         string[] endpoints = [.. _cluster.Members.Select(member => member.Endpoint.ToString())];
         _connection = new EtcdConnection(new EtcdClientOptions { Endpoints = endpoints });
+        _sagas = new StoredSagas(_cluster, "admission");
         string[] addresses = [.. Ports.Take(2).Select(MemberProcess.Url)];
         Instances =
         [
@@ -97,17 +96,8 @@ internal sealed class RegistrationSystem : IDisposable
         return await read(events);
     }
 
-    /// <summary>Returns the state of each saga that has ended.</summary>
-    public async Task<IReadOnlyDictionary<string, string?>> ReadStatesAsync()
-    {
-        var prefix = $"{SagaKeys}ended/";
-        var keys = await _connection.ReadAsync(EtcdRange.Prefix(prefix), CancellationToken.None);
-        return keys.All.Values.ToDictionary(key => key.Key[prefix.Length..], key =>
-        {
-            using var saga = JsonDocument.Parse(key.Text);
-            return saga.RootElement.GetProperty("state").GetString();
-        });
-    }
+    /// <summary>Returns the state of each saga.</summary>
+    public Task<IReadOnlyDictionary<string, string?>> ReadStatesAsync() => _sagas.ReadStatesAsync();
 
     /// <summary>Returns the names of the active alarms.</summary>
     public async Task<IEnumerable<string>> ReadAlarmsAsync() =>
@@ -117,16 +107,17 @@ internal sealed class RegistrationSystem : IDisposable
     public async Task<(int Sagas, int Rows, long Messages)> CountPendingAsync()
     {
         AssertNoCrash();
-        var open = await _connection.ReadAsync(EtcdRange.Prefix($"{SagaKeys}open/"), CancellationToken.None);
+        var open = (await ReadStatesAsync()).Values.Count(state => !StoredSagas.HasEnded(state));
         var rows = await ReadAsync(events =>
             events.Database.SqlQuery<long>($"select id as \"Value\" from sampan_outbox").CountAsync());
-        return (open.All.Count, rows, RegistrationProgram.Consumers.Sum(one => ReadLag(one.Topic, one.Group)));
+        return (open, rows, RegistrationProgram.Consumers.Sum(one => ReadLag(one.Topic, one.Group)));
     }
 
     /// <inheritdoc/>
     public void Dispose()
     {
         Instances.ToList().ForEach(instance => instance.Dispose());
+        _sagas.Dispose();
         _connection.Dispose();
         _cluster.Dispose();
         _postgres.Dispose();

@@ -9,7 +9,7 @@ namespace Sampan.Samples.Tests.Wallets;
 
 /// <summary>
 /// Purpose: the sagas, messages, inbox rows, quotas, jobs and tenants of an application with the packages of the last
-/// release continue while its instances are upgraded one at a time, and rolled back.
+/// release continue while its instances are upgraded one at a time. All but the sagas also continue after a rollback.
 /// </summary>
 [Trait("Level", "Nightly"), Trait("Part", "upgrades")]
 public sealed class MixedVersionTests(ITestOutputHelper output) : IDisposable
@@ -81,22 +81,27 @@ public sealed class MixedVersionTests(ITestOutputHelper output) : IDisposable
         await shop.SendAsync("POST /acme/delayed/send", instance: Old);
         await DeployAsync(Old, "KILL", startNew);
         await PayAsync(shop, "/acme/waiting");
+        await PayOnAllAsync(shop, "moved", instances: 2);
         await shop.UntilAnswersAsync("""["message"]""", "GET /acme/delayed");
         await RunJobAsync(shop, "/acme/report");
 
-        await shop.UntilAnswersAsync("approval", "POST /globex/waiting");
-        await shop.SendAsync("POST /globex/report/job");
-        await DeployAsync(Old, "TERM", startOld);
-        await DeployAsync(New, "KILL", startOld);
-        await PayAsync(shop, "/globex/waiting");
-        await RunJobAsync(shop, "/globex/report");
-
         await end.CancelAsync();
         await load;
+
+        // The IDs that have run in the earlier version do not run again.
         for (var payment = 0; payment < _payments; payment++)
         {
+            await shop.UntilAnswersAsync("Succeeded", $"POST /acme/load{payment}");
             Assert.Equal(Paid, await shop.SendAsync($"GET /acme/load{payment}"));
         }
+
+        await shop.SendAsync("POST /globex/report/job");
+        await shop.EndAsync(Old, "TERM");
+        await startOld(Old);
+        await shop.EndAsync(New, "KILL");
+        await RunJobAsync(shop, "/globex/report");
+        await Until.TrueAsync("the refusal of its sagas", () => Task.FromResult(
+            shop.Said.Any(text => text.Contains("have moved to the key-value store", StringComparison.Ordinal))));
 
         async Task DeployAsync(int instance, string signal, Func<int, Task> start)
         {
@@ -121,11 +126,15 @@ public sealed class MixedVersionTests(ITestOutputHelper output) : IDisposable
     {
         await shop.SendAsync("POST /globex", instance: New);
         await shop.SendAsync("POST /initech", instance: Old);
-        await Task.WhenAll(
-            from tenant in _tenants
-            from i in Enumerable.Range(0, 8)
-            select PayAsync(shop, $"/{tenant}/{i}", starter: i % 2, approver: i / 2 % 2));
+
+        // The new instance runs no saga as long as the old one does.
+        await PayOnAllAsync(shop, "mixed", instances: 1);
     }
+
+    private static Task PayOnAllAsync(Instances shop, string name, int instances) => Task.WhenAll(
+        from tenant in _tenants
+        from i in Enumerable.Range(0, 8)
+        select PayAsync(shop, $"/{tenant}/{name}{i}", starter: i % instances, approver: i / 2 % instances));
 
     private static async Task ShareInboxAsync(Instances shop)
     {

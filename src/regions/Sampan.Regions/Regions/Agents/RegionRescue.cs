@@ -112,8 +112,9 @@ internal sealed class RegionRescue(
         while (hasKeys
             && RescueSteps.FindNext(claims, recovered) is var step && (step is not null || !AreReported(claims)))
         {
-            if (step is RescueStep.Copy && !isRecovery)
+            if (step is RescueStep.Copy { Keys: var keys } && !isRecovery)
             {
+                await (Store?.PrepareRescueAsync(keys, term.Ended) ?? Task.CompletedTask).ConfigureAwait(false);
                 await MaybeRecordPointAsync(claims, point: null).ConfigureAwait(false);
             }
 

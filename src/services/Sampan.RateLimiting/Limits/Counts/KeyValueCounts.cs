@@ -1,5 +1,3 @@
-using Sampan.Calls;
-using Sampan.Connections;
 using Sampan.Quotas;
 
 namespace Sampan.Limits.Counts;
@@ -48,21 +46,8 @@ internal sealed class KeyValueCounts(EtcdConnection cluster, QuotaClock clock) :
         }
     }
 
-    private static SampanClient Connect(EtcdConnection cluster) => new(new SampanClientOptions
-    {
-        Addresses = [.. cluster.Addresses.Select(address => address.GetLeftPart(UriPartial.Authority))],
-        LearnsMembers = cluster.Options.LearnsMembers,
-        RequestTimeout = CountRule.RequestTime,
-        UserName = cluster.Options.UserName,
-        Password = cluster.Options.Password,
-        Channel = channel =>
-        {
-            var handler = ChannelDefaults.CreateHandler();
-            RenewedTls.Apply(cluster.Tls, handler);
-            channel.HttpHandler = handler;
-            channel.DisposeHttpClient = true;
-        },
-    });
+    private static SampanClient Connect(EtcdConnection cluster) =>
+        new(ClusterClient.OptionsOf(cluster) with { RequestTimeout = CountRule.RequestTime });
 
     private RecentRecords.Entry EntryOf(KeyValue? key) => key is null
         ? new(Revision: 0, PermitRecord.Empty, clock.Now)
