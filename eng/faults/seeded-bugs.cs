@@ -134,6 +134,8 @@ static int WorkloadOf(string bug) => bug switch
     ['M', ..] => 30,
     ['L', '2', ..] => 31,
     ['H', ..] => 32,
+    ['G', ..] => 33,
+    ['K', ..] => 34,
     _ => 0,
 };
 
@@ -344,7 +346,7 @@ internal static class Sources
 
     public const string Hunt = "if (args is [\"hunt\"]) { return Hunter.Run(); }\n";
 
-    // Like Hunter, for the lives of members, of embedded stores and of handlers.
+    // Like Hunter, for the simulated lives.
     public const string LivesHunter = """
         using Sampan.Lives.Tests.Machines;
 
@@ -367,6 +369,8 @@ internal static class Sources
                     30 => Sampan.Lives.Tests.Members.Lifetime.Run,
                     31 => Sampan.Lives.Tests.Deployments.Maintainer.Run,
                     32 => Sampan.Lives.Tests.Handlers.Shop.Run,
+                    33 => Sampan.Lives.Tests.Sagas.PaymentLife.Run,
+                    34 => Sampan.Lives.Tests.Watches.WatchedWrites.Run,
                     _ => Sampan.Lives.Tests.Embedded.Operator.Run,
                 };
                 return World.Run((ulong)seed, life).Failure;

@@ -12,6 +12,7 @@ public sealed class LivesTests(Simulator simulator)
     [InlineData("embedded")]
     [InlineData("members")]
     [InlineData("handlers")]
+    [InlineData("sagas")]
     [Trait("Level", "Nightly"), Trait("Part", "seeds")]
     public async Task A_seed_repeats_exactly_in_another_process(string kind)
     {
@@ -35,6 +36,7 @@ public sealed class LivesTests(Simulator simulator)
     [InlineData("handlers", 3)]
     [InlineData("members", 1)]
     [InlineData("watches", 1)]
+    [InlineData("sagas", 1)]
     [Trait("Part", "seeds")]
     public async Task A_cluster_is_like_a_new_one_after_each_event(string kind, int lives)
     {

@@ -18,6 +18,8 @@ internal sealed class KeyValueCluster(World world, Instance[] instances, SampanO
 
     public Group<PlacementState> Placement => this[Endpoint].Group<PlacementState>();
 
+    public SampanStore[] Running => [.. instances.Select(one => one.Running).OfType<SampanStore>()];
+
     public SampanStore this[ulong store] => instances[store - 1].Running ?? throw new InvalidOperationException();
 
     public static void Run(

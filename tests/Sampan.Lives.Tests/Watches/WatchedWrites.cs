@@ -2,7 +2,6 @@ using Sampan.Lives.Tests.Embedded;
 using Sampan.Lives.Tests.Machines;
 using Sampan.Placement;
 using Sampan.Placement.Commands;
-using Sampan.Placement.State;
 
 namespace Sampan.Lives.Tests.Watches;
 
@@ -13,6 +12,7 @@ namespace Sampan.Lives.Tests.Watches;
 internal sealed class WatchedWrites(World world, KeyValueCluster cluster)
 {
     private readonly string[] _keys = [.. "abcdefghijklmnop".Select(letter => $"k/{letter}")];
+    private readonly RegionChanges _regions = new(world, cluster);
     private readonly KeyHistory _history = new();
     private readonly List<Watcher> _watchers = [];
     private int _writes;
@@ -26,7 +26,8 @@ internal sealed class WatchedWrites(World world, KeyValueCluster cluster)
         await cluster.WaitAsync(state => state.Stores.Count == 5 && state.Regions.Count > 0);
         StartWatchers(store: 1, pauseSeconds: 0);
         StartWatchers(store: 2, pauseSeconds: 3);
-        Func<Task>[] events = [SplitAsync, MoveAsync, KillAsync, MergeAsync, CutOffAsync, MoveAsync, SplitAsync];
+        Func<Task>[] events =
+            [SplitAsync, MoveAsync, KillAsync, _regions.MergeAsync, CutOffAsync, MoveAsync, SplitAsync];
         foreach (var begin in world.Shuffle(events).Prepend(SplitAsync))
         {
             var running = begin();
@@ -89,55 +90,14 @@ internal sealed class WatchedWrites(World world, KeyValueCluster cluster)
         }
     }
 
-    private async Task<ReportedRegion[]> ReadRegionsAsync()
-    {
-        await cluster.WaitAsync(state => state.Regions.Values.All(region => region.Goal is null));
-        return await cluster.Placement.ReadAsync(state => state.Regions.Values.Select(region => region.Report)
-            .OfType<ReportedRegion>().Where(report => report.Keys is not null).ToArray());
-    }
+    private Task SplitAsync() => _regions.SplitAsync(_keys);
 
-    private async Task DecideAsync(ReportedRegion region, Goal goal)
-    {
-        world.Note($"region {region.Region}: {goal.Kind}");
-        await cluster.DecideAsync(region.Region, goal);
-        await ReadRegionsAsync();
-    }
-
-    private async Task SplitAsync()
-    {
-        var regions = await ReadRegionsAsync();
-        var (region, key) = world.Choose(
-            from one in regions
-            from name in _keys
-            let bytes = (Bytes)name
-            where one.Keys!.Range.Contains(bytes.Span) && !one.Keys.Range.Start.Span.SequenceEqual(bytes.Span)
-            select (one, bytes));
-        await DecideAsync(region, Goal.OfSplit(target: 0, key.ToArray()));
-        await CountAsync(regions.Length + 1);
-    }
-
-    private async Task MergeAsync()
-    {
-        var regions = await ReadRegionsAsync();
-        var first = regions.Single(one => one.Keys!.Range.Start.IsEmpty);
-        var next = regions.Single(one => one.Keys!.Range.Start.Span.SequenceEqual(first.Keys!.Range.End.Span));
-        var pair = world.Shuffle([first, next]);
-        await DecideAsync(pair[0], Goal.OfMerge(pair[1].Region));
-        await CountAsync(regions.Length - 1);
-    }
-
-    private Task CountAsync(int regions) => world.UntilAsync(async () => (await ReadRegionsAsync()).Length == regions);
-
-    private async Task MoveAsync()
-    {
-        var stores = world.Shuffle<ulong>([1, 2, 3, 4, 5])[..3];
-        await DecideAsync(world.Choose(await ReadRegionsAsync()), Goal.OfMembers(stores.Order(), []));
-    }
+    private Task MoveAsync() => _regions.MoveAsync(stores: 5);
 
     // Every region has a voter on a store without watchers.
     private async Task<ulong> ChooseLeaderAsync()
     {
-        var region = world.Choose(await ReadRegionsAsync());
+        var region = world.Choose(await _regions.ReadAsync());
         var victim = world.Choose(region.Voters.Where(voter => voter > 2));
         await cluster.LeadAsync(victim, RegionNumber.ToGroup(region.Region));
         await PauseAsync(2);

@@ -27,9 +27,9 @@ public sealed class SeededBugTests(ITestOutputHelper output)
     [Fact]
     [Trait("Level", "Nightly")]
     [Trait("Part", "seeded-bugs")]
-    public async Task The_lives_of_handlers_find_their_seeded_bugs()
+    public async Task The_lives_of_handlers_sagas_and_watches_find_their_seeded_bugs()
     {
-        var bugs = string.Join(',', Files("lives").Select(NameOf).Where(name => name.StartsWith('H')));
+        var bugs = string.Join(',', Files("lives").Select(NameOf).Where(name => name[0] is 'G' or 'H' or 'K'));
         var search = await Repository.RunAsync(
             Path.Combine(RepositoryRoot.Path, "eng", "sim"), "--seeded-bugs", "--lives", "--bugs", bugs);
         output.WriteLine(search.Output);
