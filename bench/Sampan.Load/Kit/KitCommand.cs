@@ -18,7 +18,8 @@ internal static class KitCommand
         ("quotas", Quotas.MeasureAsync),
         ("sagas", SagaRates.MeasureAsync),
         ("saga-failures", FailingService.MeasureAsync),
-        ("saga-waits", WaitingSagas.MeasureAsync),
+        ("saga-history", StoredSagas.MeasureFinishedAsync),
+        ("saga-waits", StoredSagas.MeasureWaitingAsync),
         ("start", ServiceStart.MeasureAsync),
     ];
 
@@ -26,16 +27,20 @@ internal static class KitCommand
     public static Command Command()
     {
         var only = Figures.Only(_parts.Select(part => part.Name));
+        var sagas = new Option<int?>("--sagas") { Description = "The stored sagas of saga-history and saga-waits." };
         var command = new Command(
             "kit",
             "Measures the packages for services, and prints each figure beside the required one. Exit code 1 if one\n"
             + "is missed.")
         {
-            only, Leaders.InstanceCommand(), ServiceStart.InstanceCommand(), SagaProgram.Command(),
+            only, sagas, Leaders.InstanceCommand(), ServiceStart.InstanceCommand(), SagaProgram.Command(),
             StepServices.Command(), CalledService.InstanceCommand(),
         };
-        command.SetAction(
-            (parsed, cancellation) => Figures.MeasureAsync(_parts, parsed.GetValue(only) ?? [], cancellation));
+        command.SetAction((parsed, cancellation) =>
+        {
+            StoredSagas.Count = parsed.GetValue(sagas);
+            return Figures.MeasureAsync(_parts, parsed.GetValue(only) ?? [], cancellation);
+        });
         return command;
     }
 }

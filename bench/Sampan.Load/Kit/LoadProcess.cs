@@ -24,7 +24,10 @@ internal sealed class LoadProcess : IDisposable
     }
 
     /// <summary>The memory that only this process uses, without the files that others can share.</summary>
-    public long PrivateBytes => 1024 * File.ReadLines($"/proc/{Id}/smaps_rollup")
+    public long PrivateBytes => PrivateBytesOf(Id);
+
+    /// <summary>Returns the same for any process.</summary>
+    public static long PrivateBytesOf(int id) => 1024 * File.ReadLines($"/proc/{id}/smaps_rollup")
         .Where(line => line.StartsWith("Private_Dirty:", StringComparison.Ordinal))
         .Select(line => line.Split(' ', StringSplitOptions.RemoveEmptyEntries)[1])
         .Sum(kilobytes => long.Parse(kilobytes, CultureInfo.InvariantCulture));
@@ -34,25 +37,29 @@ internal sealed class LoadProcess : IDisposable
 
     /// <summary>
     /// Starts this program with other arguments. If it is optimized, the runtime compiles each method completely before
-    /// its first call. Otherwise, it compiles some again minutes later.
+    /// its first call. Otherwise, it compiles some again minutes later. A directory selects another build.
     /// </summary>
-    public static LoadProcess Start(string[] arguments, bool isOptimized)
+    public static LoadProcess Start(string[] arguments, bool isOptimized, string? folder = null)
     {
-        var start = new ProcessStartInfo(
-            Environment.ProcessPath ?? throw new InvalidOperationException("the program has no path"), arguments)
+        var own = Environment.ProcessPath ?? throw new InvalidOperationException("the program has no path");
+        return Start(new ProcessStartInfo(folder is null ? own : Path.Combine(folder, "Sampan.Load"), arguments)
         {
-            RedirectStandardInput = true,
-            RedirectStandardOutput = true,
-            UseShellExecute = false,
             Environment =
             {
                 ["DOTNET_gcServer"] = "0",
                 ["DOTNET_gcConcurrent"] = "1",
                 ["DOTNET_TieredCompilation"] = isOptimized ? "0" : "1",
             },
-        };
+        });
+    }
+
+    /// <summary>Starts any program that answers lines.</summary>
+    public static LoadProcess Start(ProcessStartInfo start)
+    {
+        start.RedirectStandardInput = true;
+        start.RedirectStandardOutput = true;
         return new LoadProcess(
-            Process.Start(start) ?? throw new InvalidOperationException($"{arguments[0]} did not start"));
+            Process.Start(start) ?? throw new InvalidOperationException($"{start.FileName} did not start"));
     }
 
     /// <summary>Returns the next line that it writes; null after the last one.</summary>
@@ -85,7 +92,7 @@ internal sealed class LoadProcess : IDisposable
     /// <summary>Kills the process, and waits until it has ended.</summary>
     public void Kill()
     {
-        _process.Kill();
+        _process.Kill(entireProcessTree: true);
         _process.WaitForExit();
     }
 

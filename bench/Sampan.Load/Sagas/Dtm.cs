@@ -28,16 +28,6 @@ internal sealed class Dtm : IDisposable
         _process.BeginErrorReadLine();
     }
 
-    /// <summary>The processor time that it has used.</summary>
-    public TimeSpan ProcessorTime
-    {
-        get
-        {
-            _process.Refresh();
-            return _process.TotalProcessorTime;
-        }
-    }
-
     /// <summary>Starts the server; null if it is not installed.</summary>
     public static async Task<Dtm?> StartAsync(CancellationToken cancellation)
     {

@@ -19,22 +19,31 @@ internal sealed class SagaCluster : IDisposable
     public LoadProcess Program { get; }
 
     /// <summary>Starts all processes, and waits until they answer.</summary>
-    public static async Task<SagaCluster> StartAsync(CancellationToken cancellation)
-    {
-        var members = new ServerCluster(Programs.Sampan);
-        await members.StartAsync(cancellation);
-        var services = await StartAsync(["services"], cancellation);
-        return new SagaCluster(members, services, await StartProgramAsync(0, cancellation));
-    }
+    public static Task<SagaCluster> StartAsync(CancellationToken cancellation) =>
+        StartAsync(folder: null, cancellation);
 
-    /// <summary>Starts another instance of the program.</summary>
-    public static Task<LoadProcess> StartProgramAsync(int instance, CancellationToken cancellation) => StartAsync(
+    /// <summary>The same with the members and the program of the build in a directory; null for this build.</summary>
+    public static async Task<SagaCluster> StartAsync(string? folder, CancellationToken cancellation)
+    {
+        var members = new ServerCluster(folder is null ? Programs.Sampan : Path.Combine(folder, "sampan"))
+        {
+            // Members that are not compiled ahead of time would otherwise compile during the first minute.
+            Configure = (_, start) => start.Environment["DOTNET_TieredCompilation"] = "0",
+        };
+        await members.StartAsync(cancellation);
+        var services = await StartServicesAsync(cancellation);
+        string[] program =
         [
             "program",
-            (Programs.FirstPort + 300 + instance).ToString(CultureInfo.InvariantCulture),
+            (Programs.FirstPort + 300).ToString(CultureInfo.InvariantCulture),
             .. ServerCluster.Endpoints.Select(endpoint => endpoint.ToString()),
-        ],
-        cancellation);
+        ];
+        return new SagaCluster(members, services, await StartAsync(program, folder, cancellation));
+    }
+
+    /// <summary>Starts only the services.</summary>
+    public static Task<LoadProcess> StartServicesAsync(CancellationToken cancellation) =>
+        StartAsync(["services"], folder: null, cancellation);
 
     /// <summary>Lets a process execute a line, and returns its answer.</summary>
     public static async Task<string?> AskAsync(LoadProcess process, string line, CancellationToken cancellation)
@@ -51,10 +60,11 @@ internal sealed class SagaCluster : IDisposable
         Members.Dispose();
     }
 
-    private static async Task<LoadProcess> StartAsync(string[] arguments, CancellationToken cancellation)
+    private static async Task<LoadProcess> StartAsync(
+        string[] arguments, string? folder, CancellationToken cancellation)
     {
         var port = Programs.FirstPort.ToString(CultureInfo.InvariantCulture);
-        var process = LoadProcess.Start(["kit", .. arguments, "--port", port], isOptimized: true);
+        var process = LoadProcess.Start(["kit", .. arguments, "--port", port], isOptimized: true, folder);
         await process.ReadAsync(cancellation);
         return process;
     }

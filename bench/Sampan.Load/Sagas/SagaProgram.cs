@@ -1,5 +1,4 @@
 using System.CommandLine;
-using System.Diagnostics.Metrics;
 using System.Globalization;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
@@ -11,21 +10,19 @@ using Sampan.Io;
 namespace Sampan.Load.Sagas;
 
 /// <summary>
-/// A program with a saga for each service, and one whose second service is down. A line on its standard input says what
-/// it does, and it answers with a line.
+/// A program with a saga for each service, and one that waits. A line on its standard input says what it does,
+/// and it answers with a line.
 /// </summary>
 internal sealed class SagaProgram
 {
-    /// <summary>Counts the sagas that the program executes.</summary>
-    public const string Open = "open";
-
-    private const int StartedTogether = 64;
+    /// <summary>Lets sagas time out, and answers with their lateness in milliseconds.</summary>
+    public const string TimeOut = "timeouts";
 
     // One of these sagas begins in each interval, whether or not the earlier ones have ended.
     private static readonly TimeSpan _interval = TimeSpan.FromMilliseconds(20);
     private static readonly BootTimeProvider _time = new();
 
-    private readonly List<Func<bool, Task>> _sagas = [];
+    private readonly List<Func<Task>> _sagas = [];
     private readonly WebApplication _application;
 
     private SagaProgram(int port, string[] endpoints)
@@ -39,13 +36,14 @@ internal sealed class SagaProgram
         }
 
         builder.AddSampanServices("bench");
-        Func<IServiceProvider, Func<bool, Task>>[] sagas =
+        Func<IServiceProvider, Func<Task>>[] sagas =
         [
             Add<byte>(builder.Services, 0), Add<sbyte>(builder.Services, 1), Add<short>(builder.Services, 2),
             Add<ushort>(builder.Services, 3), Add<int>(builder.Services, 4), Add<uint>(builder.Services, 5),
             Add<long>(builder.Services, 6), Add<ulong>(builder.Services, 7), Add<float>(builder.Services, 8),
-            Add<double>(builder.Services, 9), Add<string>(builder.Services, service: null),
+            Add<double>(builder.Services, 9),
         ];
+        WaitingSaga.AddTo(builder.Services);
         _application = builder.Build();
         _sagas.AddRange(sagas.Select(create => create(_application.Services)));
     }
@@ -73,27 +71,18 @@ internal sealed class SagaProgram
     /// <summary>Begins 50 sagas a second that call the last service.</summary>
     public static string Begin() => "begin";
 
-    /// <summary>Stores sagas that wait, because a service is down.</summary>
+    /// <summary>Stores sagas that wait for a month.</summary>
     public static string Store(int count) => string.Create(CultureInfo.InvariantCulture, $"store {count}");
 
-    private static Func<IServiceProvider, Func<bool, Task>> Add<T>(IServiceCollection services, int? service)
+    private static Func<IServiceProvider, Func<Task>> Add<T>(IServiceCollection services, int service)
     {
-        services.AddSaga<Order<T>>(service is { } number ? $"order-{number}" : "waiting", saga =>
-        {
-            // No program listens at the port before that of the first service.
-            var (first, second) = service is { } own ? (own, own) : (0, -1);
-            saga.Post(
-                "reserve",
-                StepServices.UrlOf(first, "reserve"),
-                service is null ? null : StepServices.UrlOf(first, "release"));
-            saga.Post("ship", StepServices.UrlOf(second, "ship"));
-        });
+        services.AddSaga<Order<T>>($"order-{service}", saga => saga
+            .Post("reserve", StepServices.UrlOf(service, "reserve"), undo: StepServices.UrlOf(service, "release"))
+            .Post("ship", StepServices.UrlOf(service, "ship")));
         return provider =>
         {
             var saga = provider.GetRequiredService<Saga<Order<T>>>();
-            return isAwaited => isAwaited
-                ? saga.RunAsync(new Order<T>(4711), CancellationToken.None)
-                : saga.StartAsync(new Order<T>(4711), CancellationToken.None);
+            return () => saga.RunAsync(new Order<T>(4711), CancellationToken.None);
         };
     }
 
@@ -101,34 +90,20 @@ internal sealed class SagaProgram
     {
         await using (_application)
         {
-            var open = 0;
-            using var listener = new MeterListener
-            {
-                InstrumentPublished = (instrument, listener) =>
-                {
-                    if (instrument.Name is "sampan.saga.open")
-                    {
-                        listener.EnableMeasurementEvents(instrument);
-                    }
-                },
-            };
-            listener.SetMeasurementEventCallback<int>((_, count, _, _) => open += count);
-            listener.Start();
+            var waiting = _application.Services.GetRequiredService<WaitingSaga>();
             await _application.StartAsync(cancellation);
             await Console.Out.WriteLineAsync("ready", cancellation);
             while (await Console.In.ReadLineAsync(cancellation) is { } line)
             {
-                open = 0;
-                listener.RecordObservableInstruments();
                 var answer = line.Split(' ') switch
                 {
                     ["run", var services, var callers, var seconds] => await CallAsync(
                         int.Parse(services, CultureInfo.InvariantCulture),
                         int.Parse(callers, CultureInfo.InvariantCulture),
                         TimeSpan.FromSeconds(double.Parse(seconds, CultureInfo.InvariantCulture))),
-                    ["store", var count] => await StoreAsync(int.Parse(count, CultureInfo.InvariantCulture)),
+                    ["store", var count] => await waiting.StoreAsync(int.Parse(count, CultureInfo.InvariantCulture)),
                     ["begin"] => BeginAsync(cancellation).Status.ToString(),
-                    _ => open.ToString(CultureInfo.InvariantCulture),
+                    _ => await waiting.TimeOutAsync(),
                 };
                 await Console.Out.WriteLineAsync(answer, cancellation);
             }
@@ -137,18 +112,8 @@ internal sealed class SagaProgram
 
     private async Task<string> CallAsync(int services, int callers, TimeSpan duration)
     {
-        var rate = await Callers.RunAsync(callers, duration, caller => _sagas[caller % services](true));
+        var rate = await Callers.RunAsync(callers, duration, caller => _sagas[caller % services]());
         return rate.ToString();
-    }
-
-    private async Task<string> StoreAsync(int count)
-    {
-        foreach (var some in Enumerable.Range(0, count).Chunk(StartedTogether))
-        {
-            await Task.WhenAll(some.Select(_ => _sagas[^1](false)));
-        }
-
-        return Open;
     }
 
     private async Task BeginAsync(CancellationToken cancellation)
@@ -156,7 +121,7 @@ internal sealed class SagaProgram
         using var timer = new PeriodicTimer(_interval, _time);
         while (await timer.WaitForNextTickAsync(cancellation))
         {
-            _ = _sagas[StepServices.Count - 1](false);
+            _ = _sagas[StepServices.Count - 1]();
         }
     }
 

@@ -1,86 +1,125 @@
+using System.Diagnostics;
+using System.Globalization;
 using Sampan.Load.Kit;
 
 namespace Sampan.Load.Sagas;
 
-/// <summary>Measures empty sagas of two steps, and what they cost, beside DTM if it is installed.</summary>
+/// <summary>Measures empty sagas of two steps, and what they cost, beside the peers that are installed.</summary>
+/// <remarks>The systems run one after the other, because some of them use the processor while they are idle.</remarks>
 internal static class SagaRates
 {
     private const int Runs = 3;
     private const int CallerCount = 64;
 
-    private static readonly TimeSpan _warmUp = TimeSpan.FromSeconds(10);
-    private static readonly TimeSpan _duration = TimeSpan.FromSeconds(10);
+    // The directory of an earlier build of this program, and a copy of bench/saga-peers after `npm install`.
+    private const string EarlierVariable = "LOAD_EARLIER", PeersVariable = "LOAD_SAGA_PEERS";
 
-    /// <summary>The medians of alternating runs.</summary>
+    private static readonly TimeSpan _warmUp = TimeSpan.FromSeconds(12);
+    private static readonly TimeSpan _duration = TimeSpan.FromSeconds(5);
+
+    /// <summary>The medians of each system.</summary>
     public static async Task<IReadOnlyList<Figure>> MeasureAsync(CancellationToken cancellation)
     {
-        using var cluster = await SagaCluster.StartAsync(cancellation);
-        using var dtm = await Dtm.StartAsync(cancellation);
-        using var connection = new EtcdConnection(new EtcdClientOptions { Endpoints = [ServerCluster.EndpointOf(0)] });
-        var (own, peer) = (new List<Result>(), new List<Result>());
-        for (var run = 0; run <= Runs; run++)
+        var own = await MeasureBuildAsync(folder: null, cancellation);
+        List<Figure> figures =
+        [
+            new("Sagas per second", own.Calls.Rate, 0, string.Empty) { IsMinimum = true },
+            new("CPU time of the members for a saga", own.Members.TotalMilliseconds, 1, "ms"),
+            new("CPU time of the application for a saga", own.Program.TotalMilliseconds, 1, "ms"),
+        ];
+        if (Environment.GetEnvironmentVariable(EarlierVariable) is { Length: > 0 } earlier)
         {
-            // The first run warms up.
-            var duration = run == 0 ? _warmUp : _duration;
-            own.Add(await MeasureAsync(cluster, connection, duration, cancellation));
-            if (dtm is not null)
-            {
-                var before = dtm.ProcessorTime;
-                var calls = await Callers.RunAsync(CallerCount, duration, _ => dtm.RunAsync());
-                peer.Add(new Result(calls, (dtm.ProcessorTime - before) / calls.Count, TimeSpan.Zero, 0));
-            }
-
-            await Console.Error.WriteLineAsync($"{own[^1]} {peer.LastOrDefault()}", cancellation);
+            Compare("the earlier build", (await MeasureBuildAsync(earlier, cancellation)).Calls, 1.5);
         }
 
-        var servers = Median(own, result => result.Servers.TotalMilliseconds);
-        var figures = new List<Figure>
+        if (Environment.GetEnvironmentVariable(PeersVariable) is { Length: > 0 } peers)
         {
-            new("Sagas per second", Median(own, result => result.Calls.Rate), 0, string.Empty)
-            {
-                IsMinimum = true,
-            },
-            new("CPU time of the members for a saga", servers, 1, "ms"),
-            new(
-                "CPU time of the application for a saga",
-                Median(own, result => result.Program.TotalMilliseconds), 1, "ms"),
-            new("Writes for a saga", Median(own, result => result.Writes), 3.1, string.Empty),
-        };
-        if (dtm is not null)
+            Compare("Restate with three nodes", await MeasurePeerAsync($"{peers}/restate.js", 3, cancellation), 2);
+            Compare("Restate with one node", await MeasurePeerAsync($"{peers}/restate.js", 1, cancellation), 2);
+            Compare("Temporal with one node", await MeasurePeerAsync($"{peers}/temporal.js", 1, cancellation), 2);
+        }
+
+        if (await MeasureDtmAsync(cancellation) is { } dtm)
         {
-            var rate = Median(peer, result => result.Calls.Rate);
-            figures.Add(new Figure(
-                $"Sagas per second, as a multiple of DTM's {rate:N0}",
-                Median(own, result => result.Calls.Rate) / rate, 5, "x")
-            { IsMinimum = true });
-            figures.Add(new Figure(
-                "CPU time of the members, as a multiple of DTM's",
-                servers / Median(peer, result => result.Servers.TotalMilliseconds), 1, "x"));
+            Compare("DTM", dtm, 5);
         }
 
         return figures;
+
+        void Compare(string name, Callers peer, double goal) => figures.Add(new Figure(
+            string.Create(CultureInfo.InvariantCulture, $"Ratio to {name}, which runs {peer.Rate:N0} per second"),
+            own.Calls.Rate / peer.Rate,
+            goal,
+            string.Empty)
+        { IsMinimum = true });
     }
 
-    private static async Task<Result> MeasureAsync(
-        SagaCluster cluster, EtcdConnection connection, TimeSpan duration, CancellationToken cancellation)
+    /// <summary>Warms a cluster up, and returns the run with the median rate.</summary>
+    public static async Task<Result> MeasureAsync(SagaCluster cluster, CancellationToken cancellation)
     {
-        var (servers, program) = (cluster.Members.CpuSeconds, cluster.Program.ProcessorTime);
-        var before = await RevisionAsync(connection, cancellation);
-        var calls = Callers.Parse(await SagaCluster.AskAsync(
-            cluster.Program, SagaProgram.Run(services: 1, CallerCount, duration), cancellation));
-        var writes = await RevisionAsync(connection, cancellation) - before;
-        return new Result(
-            calls,
-            TimeSpan.FromSeconds(cluster.Members.CpuSeconds - servers) / calls.Count,
-            (cluster.Program.ProcessorTime - program) / calls.Count,
-            writes / (double)calls.Count);
+        await AskAsync(cluster.Program, _warmUp, cancellation);
+        await Console.Error.WriteLineAsync("measuring", cancellation);
+        List<Result> results = [];
+        for (var run = 0; run < Runs; run++)
+        {
+            var members = cluster.Members.CpuSeconds;
+            var program = cluster.Program.ProcessorTime;
+            var calls = await AskAsync(cluster.Program, _duration, cancellation);
+            results.Add(new Result(
+                calls,
+                TimeSpan.FromSeconds(cluster.Members.CpuSeconds - members) / calls.Count,
+                (cluster.Program.ProcessorTime - program) / calls.Count));
+            await Console.Error.WriteLineAsync($"{results[^1]}", cancellation);
+        }
+
+        await Console.Error.WriteLineAsync("measured", cancellation);
+        return results.OrderBy(result => result.Calls.Rate).ElementAt(Runs / 2);
     }
 
-    private static async Task<long> RevisionAsync(EtcdConnection connection, CancellationToken cancellation) =>
-        (await connection.ReadAsync(EtcdRange.Key("any"), cancellation)).Revision;
+    private static async Task<Result> MeasureBuildAsync(string? folder, CancellationToken cancellation)
+    {
+        using var cluster = await SagaCluster.StartAsync(folder, cancellation);
+        return await MeasureAsync(cluster, cancellation);
+    }
 
-    private static double Median(List<Result> results, Func<Result, double> figure) =>
-        results.Skip(1).Select(figure).Order().ElementAt(Runs / 2);
+    private static async Task<Callers> MeasurePeerAsync(string script, int nodes, CancellationToken cancellation)
+    {
+        using var services = await SagaCluster.StartServicesAsync(cancellation);
+        using var files = new ProcessGroup();
+        using var peer = LoadProcess.Start(new ProcessStartInfo(
+            "node", [script, files.DataPath, $"{Programs.FirstPort + 350}", StepServices.UrlOf(0, ""), $"{nodes}"]));
+        await peer.ReadAsync(cancellation);
+        return await FindMedianAsync(duration => AskAsync(peer, duration, cancellation));
+    }
 
-    private sealed record Result(Callers Calls, TimeSpan Servers, TimeSpan Program, double Writes);
+    private static async Task<Callers?> MeasureDtmAsync(CancellationToken cancellation)
+    {
+        using var dtm = await Dtm.StartAsync(cancellation);
+        if (dtm is null)
+        {
+            return null;
+        }
+
+        using var services = await SagaCluster.StartServicesAsync(cancellation);
+        return await FindMedianAsync(duration => Callers.RunAsync(CallerCount, duration, _ => dtm.RunAsync()));
+    }
+
+    private static async Task<Callers> FindMedianAsync(Func<TimeSpan, Task<Callers>> measure)
+    {
+        await measure(_warmUp);
+        List<Callers> results = [];
+        for (var run = 0; run < Runs; run++)
+        {
+            results.Add(await measure(_duration));
+            await Console.Error.WriteLineAsync($"{results[^1]}");
+        }
+
+        return results.OrderBy(result => result.Rate).ElementAt(Runs / 2);
+    }
+
+    private static async Task<Callers> AskAsync(LoadProcess program, TimeSpan duration, CancellationToken stop) =>
+        Callers.Parse(await SagaCluster.AskAsync(program, SagaProgram.Run(services: 1, CallerCount, duration), stop));
+
+    /// <summary>One run, with the CPU time of the members and of the application for a saga.</summary>
+    internal sealed record Result(Callers Calls, TimeSpan Members, TimeSpan Program);
 }

@@ -23,16 +23,10 @@ internal static class StepServices
     /// <summary>The last service does not answer any more.</summary>
     public const string Hang = "hang";
 
-    /// <summary>Asks for the number of messages that reported alarms.</summary>
-    public const string CountMessages = "messages";
-
     private static readonly BootTimeProvider _time = new();
 
     /// <summary>The port of the first service.</summary>
     public static int FirstPort => Programs.FirstPort + 200;
-
-    /// <summary>Receives the alarms of the cluster.</summary>
-    public static string AlarmUrl => UrlOf(0, "alarms");
 
     /// <summary>The address of an endpoint.</summary>
     public static string UrlOf(int service, string path) =>
@@ -52,14 +46,13 @@ internal static class StepServices
 
     private static async Task ServeAsync(CancellationToken cancellation)
     {
-        var (state, messages) = (string.Empty, 0);
+        var state = string.Empty;
         var builder = WebApplication.CreateSlimBuilder();
         builder.Logging.ClearProviders();
         builder.WebHost.UseUrls([.. Enumerable.Range(0, Count).Select(service => UrlOf(service, string.Empty))]);
         var application = builder.Build();
         await using (application)
         {
-            application.MapPost("/alarms", () => Interlocked.Increment(ref messages));
             application.MapPost("/{step}", context =>
             {
                 var answer = context.Connection.LocalPort == FirstPort + Count - 1 ? state : string.Empty;
@@ -72,9 +65,8 @@ internal static class StepServices
             await Console.Out.WriteLineAsync("ready", cancellation);
             while (await Console.In.ReadLineAsync(cancellation) is { } line)
             {
-                state = line is CountMessages ? state : line;
-                await Console.Out.WriteLineAsync(
-                    string.Create(CultureInfo.InvariantCulture, $"{messages}"), cancellation);
+                state = line;
+                await Console.Out.WriteLineAsync(line, cancellation);
             }
         }
     }
