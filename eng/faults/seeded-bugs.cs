@@ -369,7 +369,7 @@ internal static class Sources
                     30 => Sampan.Lives.Tests.Members.Lifetime.Run,
                     31 => Sampan.Lives.Tests.Deployments.Maintainer.Run,
                     32 => Sampan.Lives.Tests.Handlers.Shop.Run,
-                    33 => Sampan.Lives.Tests.Sagas.PaymentLife.Run,
+                    33 => Sampan.Lives.Tests.Sagas.Marketplace.Run,
                     34 => Sampan.Lives.Tests.Watches.WatchedWrites.Run,
                     _ => Sampan.Lives.Tests.Embedded.Operator.Run,
                 };

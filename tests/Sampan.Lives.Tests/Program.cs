@@ -17,7 +17,7 @@ internal static class Program
         "ledger" => Ledger.Run,
         "outbox" => Members.Outbox.Run,
         "handlers" => Handlers.Shop.Run,
-        "sagas" => Sagas.PaymentLife.Run,
+        "sagas" => Sagas.Marketplace.Run,
         "watches" => Watches.WatchedWrites.Run,
         "deployments" => Deployments.Deployer.Run,
         "releases" => Deployments.Maintainer.Run,

@@ -9,7 +9,7 @@ namespace Sampan.Lives.Tests.Sagas;
 /// The life <c>sagas</c>: customers pay while instances are deployed, killed and frozen, stores fail, and regions
 /// split, merge and move. <see cref="Audit"/> checks each payment.
 /// </summary>
-internal sealed class PaymentLife
+internal sealed class Marketplace
 {
     private const int Rounds = 6, Stores = 4;
     private const ulong DatabaseStore = 9;
@@ -24,7 +24,7 @@ internal sealed class PaymentLife
     private int _instances;
     private int _version;
 
-    private PaymentLife(World world, KeyValueCluster cluster, KeyValueStore database)
+    private Marketplace(World world, KeyValueCluster cluster, KeyValueStore database)
     {
         _world = world;
         _cluster = cluster;
@@ -53,7 +53,7 @@ internal sealed class PaymentLife
         KeyValueCluster.Run(world, Stores, cluster =>
         {
             world.Ended += () => database.Kill();
-            return new PaymentLife(world, cluster, database.Running!.KeyValues()).LiveAsync();
+            return new Marketplace(world, cluster, database.Running!.KeyValues()).LiveAsync();
         });
     }
 
