@@ -19,10 +19,6 @@ public static class Payouts
     }
 }
 
-public sealed record Payout(string Hotel, int Amount);
-
-public sealed record Settlement(string Reference);
-
 sealed class SendPayout(Bookings bookings) : ISagaStep<Payout>
 {
     public Task<SagaAnswer> RunAsync(Payout payout, SagaCall call, CancellationToken stop)

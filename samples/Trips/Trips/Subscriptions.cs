@@ -20,8 +20,6 @@ public static class Subscriptions
     }
 }
 
-public sealed record Period(string Member, int Number);
-
 sealed class ChargePeriod(Bookings bookings) : ISagaStep<Period>
 {
     public Task<SagaAnswer> RunAsync(Period period, SagaCall call, CancellationToken stop)

@@ -189,6 +189,7 @@ public static class SampanSagaExtensions
         var calls = new StepCalls(definition, provider, environment.Activities, environment.Time)
         {
             FindLoss = input.FindLoss,
+            RewriteInput = input.Rewrite,
             FindAdded = record => builder.FindAddedSteps(record, input.Type),
             Tenants = provider.GetRequiredService<CurrentTenant>(),
         };

@@ -155,7 +155,7 @@ public sealed class SagaTests(SharedClusters clusters) : IClassFixture<SharedClu
                 .Post("deposit", $"{bank.Address}/deposit")));
     }
 
-    private sealed record LaterTransfer(decimal Amount, string From, string To, string? Note = null);
+    private sealed record LaterTransfer(decimal Amount, string From, string To, string? Note = null, int Fee = 0);
 
     /// <summary>The first step.</summary>
     public sealed class CreateOrder(List<string> log) : IUndoableStep<string>

@@ -23,7 +23,7 @@ internal sealed class SagaAlarmReader(SagaStore store, TimeProvider time)
     /// <summary>
     /// Returns what has been read since the last call, and begins the next read. Null if nothing has.
     /// </summary>
-    public Result? Poll(CancellationToken cancellation)
+    public async ValueTask<Result?> PollAsync(CancellationToken cancellation)
     {
         if (_reading is { IsCompleted: false })
         {
@@ -32,7 +32,7 @@ internal sealed class SagaAlarmReader(SagaStore store, TimeProvider time)
 
         var read = _reading;
         _reading = ReadAsync(cancellation);
-        return read is null ? null : read.GetAwaiter().GetResult();
+        return read is null ? null : await read.ConfigureAwait(false);
     }
 
     private async Task<Result?> ReadAsync(CancellationToken cancellation)

@@ -45,7 +45,7 @@ internal sealed class SagaChecks(
         var unknown = new HashSet<string>(StringComparer.Ordinal);
         foreach (var name in FindNames(view))
         {
-            if (Read(view, name, cancellation) is not { } found)
+            if (await ReadAsync(view, name, cancellation).ConfigureAwait(false) is not { } found)
             {
                 unknown.Add(name);
                 continue;
@@ -88,7 +88,8 @@ internal sealed class SagaChecks(
         + $"`sampan sagas{keys.RootOption}` lists them.");
 
     // Returns null while the key-value store has not answered. Instances of version 0.4 write their alarms themselves.
-    private SagaAlarmReader.Result? Read(MvccView view, string name, CancellationToken cancellation)
+    private async ValueTask<SagaAlarmReader.Result?> ReadAsync(
+        MvccView view, string name, CancellationToken cancellation)
     {
         var sagas = new SagaKeys(keys.Root, name);
         var earlier = new EarlierKeys(sagas);
@@ -102,7 +103,7 @@ internal sealed class SagaChecks(
             _readers[name] = reader = new SagaAlarmReader(new SagaStore(sagas, storage, warnings: null), time);
         }
 
-        return reader.Poll(cancellation);
+        return await reader.PollAsync(cancellation).ConfigureAwait(false);
     }
 
     // The alarm of the outbox belongs to no record, and only a person ends it.

@@ -1,4 +1,3 @@
-using System.Text;
 using Sampan.Plan;
 using Sampan.Records;
 
@@ -9,10 +8,6 @@ internal sealed partial class SagaStore
 {
     private const int BucketsTogether = 64;
     private const int TenantsMax = 1000;
-
-    // The store orders keys by their bytes, which differs from the order of UTF-16.
-    private static readonly Comparer<string> _keyOrder = Comparer<string>.Create(
-        (one, other) => Encoding.UTF8.GetBytes(one).AsSpan().SequenceCompareTo(Encoding.UTF8.GetBytes(other)));
 
     /// <inheritdoc/>
     public async Task<IReadOnlyList<FoundSaga>> ReadOfTenantsAsync(string prefix, CancellationToken stop)

@@ -1,3 +1,4 @@
+using System.Text;
 using System.Text.Json;
 using Sampan.Connections;
 using Sampan.Plan;
@@ -13,6 +14,10 @@ internal sealed partial class SagaStore(SagaKeys keys, ISagaStorage storage, Rec
 {
     // A request that starts a saga can be delayed in the network. It must still find the result of its retry.
     private static readonly TimeSpan _keepMargin = TimeSpan.FromMinutes(10);
+
+    // The store orders keys by their bytes, which differs from the order of UTF-16.
+    private static readonly Comparer<string> _keyOrder = Comparer<string>.Create(
+        (one, other) => Encoding.UTF8.GetBytes(one).AsSpan().SequenceCompareTo(Encoding.UTF8.GetBytes(other)));
 
     /// <summary>How long finished sagas stay by default, and at least if an operator has changed them.</summary>
     public static TimeSpan DefaultKeep { get; } = TimeSpan.FromDays(30);

@@ -28,6 +28,9 @@ internal interface ISagaCalls
     /// <summary>The part of an input that must be equal when a request repeats the ID of a saga.</summary>
     JsonElement IdentityOf(JsonElement input) => input;
 
+    /// <summary>Returns a stored input as this version would write it, for example with added properties.</summary>
+    JsonElement Rewrite(JsonElement stored) => stored;
+
     /// <summary>How long the call at the position of this saga can take; null for the default.</summary>
     TimeSpan? CallLimitOf(SagaRecord record) => null;
 

@@ -184,7 +184,8 @@ internal sealed class SagaStarter(SagaHost host)
     {
         { InputHash: { } hash } => string.Equals(hash, HashOf(input), StringComparison.Ordinal),
         { InputTextHash: { } hash } => string.Equals(hash, EarlierInputs.HashOf(input), StringComparison.Ordinal),
-        _ => string.Equals(HashOf(existing.Input), HashOf(input), StringComparison.Ordinal),
+        _ => string.Equals(HashOf(existing.Input), HashOf(input), StringComparison.Ordinal)
+            || string.Equals(HashOf(_context.Calls.Rewrite(existing.Input)), HashOf(input), StringComparison.Ordinal),
     };
 
     private string HashOf(JsonElement input) => InputValues.HashOf(_context.Calls.IdentityOf(input));

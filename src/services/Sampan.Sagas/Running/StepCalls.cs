@@ -38,6 +38,9 @@ internal sealed class StepCalls(
     /// <summary>Returns what the input type loses of a stored input; null if it reads all values.</summary>
     public Func<JsonElement, string?> FindLoss { get; init; } = _ => null;
 
+    /// <inheritdoc cref="Rewrite"/>
+    public Func<JsonElement, JsonElement> RewriteInput { get; init; } = stored => stored;
+
     /// <inheritdoc/>
     public Func<SagaRecord, string[]>? FindAdded { get; init; }
 
@@ -47,6 +50,9 @@ internal sealed class StepCalls(
     /// <inheritdoc/>
     public IReadOnlyList<TimeSpan>? RetryDelaysOf(SagaRecord record) =>
         _steps.GetValueOrDefault(record.Steps[record.Position].DefinedName)?.RetryDelays;
+
+    /// <inheritdoc/>
+    public JsonElement Rewrite(JsonElement stored) => RewriteInput(stored);
 
     /// <inheritdoc/>
     public string? FindObstacle(SagaRecord record) =>

@@ -60,23 +60,10 @@ internal sealed class SagaInput<T>
     }
 
     /// <summary>Reads an input and writes it again. Returns what was lost; null if nothing was.</summary>
-    [SuppressMessage("Design", "CA1031", Justification = "Constructors and properties of the program can throw.")]
-    public string? FindLoss(JsonElement stored)
-    {
-        JsonElement again;
-        try
-        {
-            again = stored.Deserialize(_json) is { } value ? JsonSerializer.SerializeToElement(value, _json) : stored;
-        }
-        catch (Exception exception)
-        {
-            return _isRead ? $"{typeof(T).Name} cannot read the {_name} ({exception.Message})" : null;
-        }
+    public string? FindLoss(JsonElement stored) => Reread(stored).Loss;
 
-        return FindLostPath(stored, again) is { } path
-            ? $"{typeof(T).Name} does not read the value of {_name}{path}"
-            : null;
-    }
+    /// <summary>Returns an input as this version would write it, or unchanged if that would lose a value.</summary>
+    public JsonElement Rewrite(JsonElement stored) => Reread(stored) is (var again, null) ? again : stored;
 
     private static bool IsEmpty(JsonElement value) => value.ValueKind switch
     {
@@ -106,6 +93,24 @@ internal sealed class SagaInput<T>
                 .Select(inner => Nullable.GetUnderlyingType(inner) ?? inner).Where(seen.Add)
                 .Select(inner => type.Options.TryGetTypeInfo(inner, out var info) ? FindOmittedField(info, seen) : null)
                 .FirstOrDefault(field => field is not null);
+    }
+
+    [SuppressMessage("Design", "CA1031", Justification = "Constructors and properties of the program can throw.")]
+    private (JsonElement Again, string? Loss) Reread(JsonElement stored)
+    {
+        JsonElement again;
+        try
+        {
+            again = stored.Deserialize(_json) is { } value ? JsonSerializer.SerializeToElement(value, _json) : stored;
+        }
+        catch (Exception exception)
+        {
+            return (stored, _isRead ? $"{typeof(T).Name} cannot read the {_name} ({exception.Message})" : null);
+        }
+
+        return FindLostPath(stored, again) is { } path
+            ? (again, $"{typeof(T).Name} does not read the value of {_name}{path}")
+            : (again, null);
     }
 
     // Other changes of a value are no loss: a computed property can depend on the time.

@@ -1,0 +1,1 @@
+public sealed record Payout(string Hotel, int Amount);

@@ -1,0 +1,1 @@
+public sealed record Period(string Member, int Number);
