@@ -80,6 +80,7 @@ public sealed class CheckTests(SharedQueue queue) : IClassFixture<SharedQueue>
             .WaitFor("manager", day).When(amount => amount > 500)
             .WaitFor("board", day).When(amount => amount > 5000)
             .WaitFor("audit", day)));
+        await app.Services.GetRequiredService<Saga<int>>().SignalAsync("17", "a");
 
         Assert.EndsWith("skips them: manager, audit", (await app.Log.WhenAsync("17 began before")).TrimEnd());
     }
