@@ -33,7 +33,10 @@ public sealed class QuotasCommandTests(SharedClusters clusters)
         }
 
         await Poll.UntilContainsAsync("50 per second", () => RunAsync());
-        Assert.Matches(@"(?s)│ api +│ 3 in 01:00:00[^│]*│ 2 +│ 2 +│.*│ load .*instances: 1", await RunAsync());
+        Assert.Matches(
+            "(?s)│ api +│ 3 in 01:00:00[^│]*│ 3 by the busiest partition; without a partition: 2 +│ 2 +│"
+                + ".*│ load .*instances: 1",
+            await RunAsync());
         Assert.Matches(@"(?s)│ ann +│ 3 +│.*│ bob +│ 1 +│", await RunAsync("list", "API"));
         Assert.Equal("sampan: The quota api has no partition cy.\n", await RunAsync("reset", "api", "cy"));
         Assert.StartsWith("sampan: There is no quota ap.", await RunAsync("reset", "ap"), StringComparison.Ordinal);

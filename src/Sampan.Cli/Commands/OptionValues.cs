@@ -23,6 +23,14 @@ internal static class OptionValues
             }
 
             var word = command.Name is ServerCommand.Name ? ServerCommand.Normalize(arguments[i]) : arguments[i];
+            var isBareSwitch = word.Contains('=', StringComparison.Ordinal)
+                && !arguments[i].Contains('=', StringComparison.Ordinal);
+            if (isBareSwitch && bool.TryParse(arguments.ElementAtOrDefault(i + 1), out _))
+            {
+                // A switch of the server needs no value, but the help shows one.
+                word = $"{word.Split('=')[0]}={arguments[++i]}";
+            }
+
             command = Enter(command, word);
             var name = word.EndsWith('=') || word.EndsWith(':') ? word[..^1] : word;
             if (!NeedsValue(command, name) || (name.Length == word.Length && i + 1 == arguments.Count))

@@ -159,7 +159,11 @@ internal static class ConsumersCommand
             var topic = await queue.ReadTopicAsync(parsed.GetRequiredValue(name));
             await queue.ReadPartitionsAsync([topic]);
             var position = new ResetPosition("--to", parsed.GetRequiredValue(to), Durations.Now);
-            var (offsets, lag) = (new List<CommittedOffset>(), 0L);
+            var before = (await queue.ReadConsumersAsync(consumers)).FirstOrDefault();
+            var committed = ResetEffect.OffsetsOf(before, topic.Name);
+            var offsets = new List<CommittedOffset>();
+            var effect = default(ResetEffect);
+            var lag = 0L;
             foreach (var partition in PartitionsOf(topic, parsed.GetValue(only)))
             {
                 if (queue.Find(topic, partition) is not { } status)
@@ -169,16 +173,18 @@ internal static class ConsumersCommand
 
                 var offset = await position.FindAsync(queue, topic, partition, status);
                 offsets.Add(new(partition, offset, string.Empty));
+                effect = effect.Add(status, committed.GetValueOrDefault(partition), offset);
                 lag += LagOf(offsets[^1], status);
             }
 
-            var isNew = (await queue.ReadConsumersAsync(consumers)).Length == 0;
             ResetPosition.Require(await queue.ProposeAsync(
                 new CommitOffsets(consumers, Generation: -1, [new(topic.Name, [.. offsets])])));
             var place = parsed.GetValue(only) is { } one ? $"partition {one} of {topic.Name}" : topic.Name;
-            var done = isNew ? "Created the consumer group" : "Reset";
-            return await RegionCommand.SayAsync(
-                parsed, $"{done} {PlainText.Line(consumers)}. Its lag in {place} is {QueueAccess.Number(lag)}.");
+            var done = before is null
+                ? $"Created the consumer group {PlainText.Line(consumers)}"
+                : $"Reset {PlainText.Line(consumers)}, which skips {effect.Skipped} and repeats {effect.Repeated} "
+                    + "messages";
+            return await RegionCommand.SayAsync(parsed, $"{done}. Its lag in {place} is {QueueAccess.Number(lag)}.");
         }));
         return command;
     }

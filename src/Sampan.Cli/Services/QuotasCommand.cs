@@ -124,9 +124,7 @@ internal static class QuotasCommand
             table.AddTexts(
                 quota.Name,
                 string.Join("; ", quota.Rules),
-                quota.Demands.Count > 0
-                    ? $"{quota.Demands.Sum()} requested per second, instances: {quota.Demands.Count}"
-                    : $"{quota.Used}",
+                quota.Use,
                 quota.Overflow is null ? $"{quota.Partitions.Count}" : $"{quota.Partitions.Count} and more");
         }
 

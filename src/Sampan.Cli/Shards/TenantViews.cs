@@ -6,7 +6,7 @@ using Sampan.Sharding.Administration;
 
 namespace Sampan.Cli.Shards;
 
-/// <summary>Shows the tenants of all shard maps in the console. It connects to no database.</summary>
+/// <summary>Shows what the shard maps say about their shards. It connects to no database.</summary>
 internal static class TenantViews
 {
     /// <summary>The view.</summary>
@@ -30,6 +30,8 @@ internal static class TenantViews
                 ["document"] = ShardMap.DocumentOf(row.Map),
                 ["server"] = row.Server,
                 ["state"] = row.State,
+                ["isTenant"] = row.IsTenant,
+                ["isMoving"] = row.IsMoving,
             });
     }
 
@@ -56,13 +58,34 @@ internal static class TenantViews
         Row[] RowsFor(Exception failure) => [new(string.Empty, name, string.Empty, PlainText.Line(failure.Message))];
     }
 
-    // A map with a count has numbered shards instead of tenants.
-    private static IEnumerable<Row> RowsOf(ShardMap map) => map.Count is not null ? [] : map.Shards.Select(
-        tenant => new Row(
-            tenant,
-            map.Name,
-            string.Join(", ", map.Places.GetValueOrDefault(tenant) ?? []),
-            map.Marks.Suspended.Contains(tenant) ? "suspended" : "active"));
+    private static IEnumerable<Row> RowsOf(ShardMap map) => map.Shards.Select(shard => RowOf(map, shard));
 
-    private sealed record Row(string Tenant, string Map, string Server, string State);
+    // A map has two servers for a shard from the announcement of its move until the move ends or is aborted.
+    private static Row RowOf(ShardMap map, string shard)
+    {
+        var servers = map.Places[shard];
+        var states = new List<string>();
+        if (servers is [_, .., var target])
+        {
+            states.Add($"moving to {target}");
+        }
+
+        if (map.Marks.Suspended.Contains(shard))
+        {
+            states.Add("suspended");
+        }
+
+        return new(shard, map.Name, servers[0], string.Join(", ", states.DefaultIfEmpty("placed")))
+        {
+            IsTenant = map.Count is null,
+            IsMoving = servers.Length > 1,
+        };
+    }
+
+    private sealed record Row(string Tenant, string Map, string Server, string State)
+    {
+        public bool IsTenant { get; init; }
+
+        public bool IsMoving { get; init; }
+    }
 }

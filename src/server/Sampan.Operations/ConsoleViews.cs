@@ -59,7 +59,7 @@ internal sealed class ConsoleViews
         {
             var request = new ViewRequest(fields, new ClusterAccess(connection, user.Name, time), user, cancellation);
             var answer = await view.AnswerAsync(request);
-            answer["skipped"] = ViewFields.ListOf(skipped.Take(SkippedMax));
+            answer["wrongRecords"] = ViewFields.ListOf(skipped.Take(SkippedMax));
             return answer;
         }
         catch (EtcdException failure)

@@ -9,7 +9,7 @@ namespace Sampan.Operations;
 /// <param name="Waiting">The processes that wait for it, in their order.</param>
 internal sealed record HeldLock(string Name, string Holder, long Token, IReadOnlyList<string> Waiting)
 {
-    /// <summary>Returns all locks, by name.</summary>
+    /// <summary>Returns the locks by name, without those that rate limits use internally.</summary>
     /// <exception cref="EtcdException">The cluster refused the request or did not answer.</exception>
     public static async Task<List<HeldLock>> ReadAsync(EtcdConnection connection, CancellationToken cancellation)
     {
@@ -21,6 +21,7 @@ internal sealed record HeldLock(string Name, string Holder, long Token, IReadOnl
             .. keys.All.Values.Where(key => key.Key.IndexOf('/', prefix.Length) > prefix.Length)
                 .OrderBy(key => key.CreateRevision)
                 .GroupBy(key => key.Key[prefix.Length..].Split('/')[0], StringComparer.Ordinal)
+                .Where(queue => !Uri.UnescapeDataString(queue.Key).StartsWith("quota:", StringComparison.Ordinal))
                 .OrderBy(queue => queue.Key, StringComparer.Ordinal)
                 .Select(queue => new HeldLock(
                     Uri.UnescapeDataString(queue.Key),

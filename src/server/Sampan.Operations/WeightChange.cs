@@ -1,4 +1,3 @@
-using System.Globalization;
 using Sampan.Registry;
 
 namespace Sampan.Operations;
@@ -6,6 +5,9 @@ namespace Sampan.Operations;
 /// <summary>Changes how many requests an instance gets, or else each instance of a version.</summary>
 internal sealed record WeightChange(string Service, string? Instance, string? Version)
 {
+    /// <inheritdoc cref="RegistryEditor.SeenRevision"/>
+    public long? SeenRevision { get; init; }
+
     private string Key =>
         Version is null ? InstanceOverrides.OfInstance($"{Instance}") : InstanceOverrides.OfVersion(Version);
 
@@ -21,7 +23,7 @@ internal sealed record WeightChange(string Service, string? Instance, string? Ve
         Func<IReadOnlyList<InstanceStatus>, Exception> missing,
         CancellationToken stop)
     {
-        var registry = new RegistryEditor(cluster.Connection);
+        var registry = new RegistryEditor(cluster.Connection) { SeenRevision = SeenRevision };
         if (weight is not { } value)
         {
             var wasSet = await registry.RemoveOverrideAsync(Service, Key, stop);
@@ -55,10 +57,9 @@ internal sealed record WeightChange(string Service, string? Instance, string? Ve
             return "No such instance is ready yet.";
         }
 
-        var total = ready.Sum(one => (double)one.Weight);
-        var share = ready.Where(Includes).Sum(one => (double)one.Weight) / total;
-        return total == 0
-            ? $"No instance of {Service} gets requests now."
-            : string.Create(CultureInfo.InvariantCulture, $"That is {100 * share:0.#} % of the requests now.");
+        var shares = new InstanceShares(ready);
+        return shares.HasAny
+            ? $"That is {shares.Describe(Includes)} now."
+            : $"No instance of {Service} gets requests now.";
     }
 }

@@ -35,7 +35,7 @@ internal sealed class StoreServer : IAsyncDisposable
     private readonly ILogger _logger;
     private readonly StoreEvents _events;
     private readonly StoreHost _host;
-    private readonly PageRelay _relay;
+    private readonly ClusterReadings _readings;
     private readonly ServerInstruments _instruments = new();
     private readonly GrpcHealth _health = new();
     private readonly ClientSockets _clients = new();
@@ -74,7 +74,7 @@ internal sealed class StoreServer : IAsyncDisposable
         _logger = Core.Logger;
         _host = Core.Host;
         _events = Core.Host.Events;
-        _relay = new PageRelay(Core.Host);
+        _readings = new ClusterReadings(Core);
     }
 
     /// <summary>The options of the server.</summary>
@@ -263,10 +263,12 @@ internal sealed class StoreServer : IAsyncDisposable
     private (WebApplication Clients, WebApplication? Metrics) BuildPorts(IGroupDirectory directory)
     {
         Invariant.Holds(_roundTrips is not null);
+        var sessions = new ConsoleSessions(Core, Member.Etcd.Observers.Users);
         GrpcServiceDefinition[] console =
-            _options.HasPage ? [new ConsoleService(Core, Member.Etcd, Views).Build()] : [];
+            _options.HasPage ? [new ConsoleService(Core, Member.Etcd, Views, sessions, _readings).Build()] : [];
         GrpcServiceDefinition[] services = [.. Member.BuildServices(), .. console];
         _metrics = new ServerMetrics(Member, services, _roundTrips);
+        _readings.Metrics = _metrics;
         var health = new StoreHealth(_events, directory, _options.QuotaBytes, _time)
         {
             Quota = Member.Etcd.Observers.Quota,
@@ -282,10 +284,10 @@ internal sealed class StoreServer : IAsyncDisposable
             HasAlarmFile = _options.AlarmFilePath.Length > 0,
         };
         var http = new HttpEndpoints(_metrics, health, cluster, Member.Etcd.Options.RequestTimeout);
-        var page = _options.HasPage ? new ClusterPage(new PageOrigins(_options, directory, _time), _relay) : null;
         var rights = _nameRights = new NameRights(Core, Member.Etcd);
         RequestDelegate guarded = request => http.AnswerAsync(request, rights);
-        _relay.Serve(guarded);
+        var requests = new ConsoleRequests(Core, Member.Etcd, sessions, _readings, rights);
+        var page = _options.HasPage ? new ClusterPage(new PageOrigins(_options, _readings), requests) : null;
         var answer = Member.Parts.Aggregate(guarded, (next, part) => part.Before(next));
         return (
             ClientPort.Build(Core, _clients, _tls, services, _health, page, answer),

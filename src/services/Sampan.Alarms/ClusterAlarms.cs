@@ -86,14 +86,19 @@ public sealed class ClusterAlarms
             return false;
         }
 
+        var (text, lease) = await PrepareAcknowledgementAsync(by, note, cancellation).ConfigureAwait(false);
+        await ChangeAsync(_keys.AcknowledgementOf(name), text, cancellation, lease).ConfigureAwait(false);
+        return true;
+    }
+
+    /// <summary>Returns the value and the lease for the key of an acknowledgment.</summary>
+    /// <exception cref="EtcdException">The cluster did not answer, or refused it.</exception>
+    internal async Task<(string Text, long Lease)> PrepareAcknowledgementAsync(
+        string by, string note, CancellationToken cancellation)
+    {
         var value = new AlarmAcknowledgement { By = by, Note = note, At = _connection.Time.GetUtcNow() };
         var lease = await _connection.GrantLeaseAsync(_acknowledged, cancellation).ConfigureAwait(false);
-        await ChangeAsync(
-            _keys.AcknowledgementOf(name),
-            JsonSerializer.Serialize(value, AlarmJson.Readable.AlarmAcknowledgement),
-            cancellation,
-            lease).ConfigureAwait(false);
-        return true;
+        return (JsonSerializer.Serialize(value, AlarmJson.Readable.AlarmAcknowledgement), lease);
     }
 
     /// <summary>Removes the items of an alarm whose names begin with a text. Returns their number.</summary>

@@ -139,8 +139,10 @@ public sealed partial class QueueCommandTests : IDisposable
         }
 
         Assert.Contains("an age such as 2h", await FailAsync("consumers reset shipping orders --to 09:00:00"));
+        Assert.Contains("is in the future", await FailAsync("consumers reset shipping orders --to 2972-01-31"));
         Assert.Equal(
-            "Reset shipping. Its lag in orders is 0.", await RunAsync("consumers reset shipping orders --to latest"));
+            "Reset shipping, which skips 4 and repeats 0 messages. Its lag in orders is 0.",
+            await RunAsync("consumers reset shipping orders --to latest"));
         Assert.Equal("Deleted the consumer group shipping.", await RunAsync("consumers delete shipping"));
         Assert.Contains("There is no consumer group shipping.", await FailAsync("consumers delete shipping"));
 

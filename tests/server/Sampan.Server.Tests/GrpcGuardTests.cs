@@ -14,7 +14,7 @@ public sealed class GrpcGuardTests : IDisposable
 {
     // As in etcd, these need no user, or refuse each message of their stream.
     private static readonly string[] _open =
-        ["Authenticate", "MemberList", "Alarm", "LeaseKeepAlive", "Watch", "Observe"];
+        ["Authenticate", "MemberList", "Alarm", "LeaseKeepAlive", "Watch", "Observe", "SignIn", "SignOut"];
 
     private static readonly Marshaller<byte[]> _bytes = Marshallers.Create(bytes => bytes, bytes => bytes);
 
@@ -25,7 +25,7 @@ public sealed class GrpcGuardTests : IDisposable
         {
             RpcReflection.Descriptor, V3LockReflection.Descriptor, V3ElectionReflection.Descriptor,
             Wire.GroupsReflection.Descriptor, Wire.KvReflection.Descriptor,
-            Wire.Page.QueuePageReflection.Descriptor, Wire.Page.ConsoleReflection.Descriptor,
+            Wire.Page.ConsoleReflection.Descriptor,
         }.SelectMany(file => file.Services).SelectMany(service => service.Methods)
             .Where(method => method.Name is not ("Downgrade" or "ProposeRun"))
             .Where(method => method.FullName is not "sampan.v1.Groups.List");

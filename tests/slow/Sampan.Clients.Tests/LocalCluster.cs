@@ -50,11 +50,6 @@ internal sealed class LocalCluster : IAsyncDisposable
                 ["initial-cluster"] = string.Join(
                     ',', ports.Skip(members).Select((port, other) => $"m{other}={scheme}://127.0.0.1:{Text(port)}")),
             };
-            if (hasPage)
-            {
-                flags["enable-ui"] = "true";
-            }
-
             foreach (var (name, value) in more)
             {
                 flags[name] = value;
@@ -72,7 +67,8 @@ internal sealed class LocalCluster : IAsyncDisposable
                     .Run(RestoredState.Read(snapshot), snapshot.Hash, raisedBy: 1_000);
             }
 
-            cluster._arguments.Add(["server", .. flags.Select(flag => $"--{flag.Key}={flag.Value}")]);
+            string[] page = hasPage ? ["--enable-ui", "true"] : [];
+            cluster._arguments.Add(["server", .. page, .. flags.Select(flag => $"--{flag.Key}={flag.Value}")]);
             cluster._servers.Add(new ChildProcess(TestedProgram.Path, cluster._arguments[i]));
         }
 
@@ -90,6 +86,9 @@ internal sealed class LocalCluster : IAsyncDisposable
         _servers[store].Signal("TERM");
         Assert.True(await _servers[store].EndAsync() == 0, _servers[store].Output);
     }
+
+    /// <summary>Makes a store hang for good. Its connections stay open.</summary>
+    public void Freeze(int store) => _servers[store].Signal("STOP");
 
     /// <summary>Returns when the store has a leader and serves clients.</summary>
     public async Task StartAgainAsync(int store)

@@ -94,7 +94,7 @@ internal enum Question : byte
     /// <summary>The receiver tells which replicas of a removed store a rescue has given up.</summary>
     GivenUp = 49,
 
-    /// <summary>The receiver sends its metrics, health or problems, for the console of the sender.</summary>
+    /// <summary>The receiver sends its figures, for the console of the sender.</summary>
     Page = 50,
 
     /// <summary>The receiver answers the poll of a watch, if it leads the group.</summary>

@@ -103,9 +103,7 @@ internal sealed class DeadLetterMoves(RegionAccess queue, Topic dead)
     public async Task<bool> TryRemoveAsync(int partition, long offset, string id, Topic? retry)
     {
         var status = (await queue.ReadStatusesAsync(dead).ConfigureAwait(false)).ElementAtOrDefault(partition);
-        var found = await new MessageSearch(queue, dead) { Id = id }.FindFirstAsync(status, offset)
-            .ConfigureAwait(false);
-        if (found?.Message.Offset != offset)
+        if (await new MessageSearch(queue, dead).FindAtAsync(status, offset, id).ConfigureAwait(false) is null)
         {
             return false;
         }

@@ -13,6 +13,12 @@ internal readonly record struct FoundMessage(string Topic, int Partition, BatchM
 {
     private const int IdLengthMax = 200;
 
+    /// <summary>The size of the whole key.</summary>
+    public int KeyBytes { get; } = Message.Key?.Length ?? 0;
+
+    /// <summary>The size of the whole value.</summary>
+    public int ValueBytes { get; } = Message.Value?.Length ?? 0;
+
     /// <summary>The ID that a handler of <c>Sampan.Messages</c> logs: that of the sender, or the position.</summary>
     public string Id =>
         Message.FindText("sampan-id") is { Length: > 0 and <= IdLengthMax } id && !id.Any(char.IsControl)

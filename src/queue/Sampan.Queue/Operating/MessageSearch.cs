@@ -24,6 +24,9 @@ internal sealed class MessageSearch(RegionAccess regions, Topic topic)
     /// <summary>The earliest timestamp.</summary>
     public DateTimeOffset? Since { get; init; }
 
+    /// <summary>Whether results have their whole keys and values.</summary>
+    public bool KeepsAllBytes { get; init; }
+
     /// <summary>Whether it has no condition.</summary>
     public bool FindsAll => (Key, Id, Since) is (null, null, null);
 
@@ -53,7 +56,7 @@ internal sealed class MessageSearch(RegionAccess regions, Topic topic)
                     .Where(one => (Since is null || one.Time >= Since)
                         && (Id is null || string.Equals(one.Id, Id, StringComparison.Ordinal)))
                     .Take(limit - found.Count)
-                    .Select(one => one with { Message = Shorten(one.Message) }));
+                    .Select(one => KeepsAllBytes ? one : one with { Message = Shorten(one.Message) }));
             }
             catch (InvalidDataException damage)
             {
@@ -83,6 +86,19 @@ internal sealed class MessageSearch(RegionAccess regions, Topic topic)
         }
 
         return null;
+    }
+
+    /// <summary>Returns the message at an offset, if it has this ID; otherwise null.</summary>
+    public async Task<FoundMessage?> FindAtAsync(PartitionStatus status, long offset, string id)
+    {
+        if (offset < status.StartOffset || offset >= status.EndOffset)
+        {
+            return null;
+        }
+
+        var only = status with { EndOffset = offset + 1 };
+        var (_, found) = await ReadAsync(only, offset, limit: 1).ConfigureAwait(false);
+        return found is [{ Damage: null } one] && string.Equals(one.Id, id, StringComparison.Ordinal) ? one : null;
     }
 
     // A result would otherwise keep its whole batch in memory, which can have many megabytes.

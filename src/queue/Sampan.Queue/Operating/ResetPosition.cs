@@ -10,7 +10,11 @@ namespace Sampan.Queue.Operating;
 /// <summary>Where a consumer group is to continue, as an administrator has typed it into a field.</summary>
 internal sealed class ResetPosition(string field, string text, DateTimeOffset now)
 {
-    private readonly DateTimeOffset? _time = ParseTime(text, now);
+    // The clocks of the administrator and of this process can differ.
+    private static readonly TimeSpan _skewMax = TimeSpan.FromMinutes(1);
+
+    /// <summary>The time; null if the position is none.</summary>
+    public DateTimeOffset? Time { get; } = ParseTime(text, now);
 
     /// <summary>Returns the offset in a partition, or throws a <see cref="CommandException"/>.</summary>
     public async Task<long> FindAsync(RegionAccess queue, Topic topic, int partition, PartitionStatus status) =>
@@ -18,7 +22,9 @@ internal sealed class ResetPosition(string field, string text, DateTimeOffset no
         {
             "EARLIEST" => status.StartOffset,
             "LATEST" => status.EndOffset,
-            _ when _time is { } time =>
+            _ when Time - now > _skewMax => throw new CommandException(
+                $"{field} is '{text}', which is in the future; it must be a past time, or latest to skip all messages"),
+            _ when Time is { } time =>
                 await queue.FindOffsetAsync(topic, partition, status, time).ConfigureAwait(false),
             _ when long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var offset)
                 && offset >= status.StartOffset && offset <= status.EndOffset => offset,

@@ -1,5 +1,7 @@
 using System.Text.Json.Nodes;
+using Sampan.Connections;
 using Sampan.Protocol.Etcd;
+using static Sampan.Protocol.Etcd.Compare.Types;
 
 namespace Sampan.Operations.Views;
 
@@ -20,6 +22,7 @@ internal static class AlarmViews
     private static async Task<JsonObject> ListAsync(ViewRequest request)
     {
         var keys = new AlarmKeys(request.Connection.Root);
+        var revision = await ReadRevisionAsync(request, keys.Items);
         var names = await request.Connection.ListNamesAsync(keys.Items, AlarmKeys.IsName, request.Cancellation);
         var (page, total) = request.SelectPage(names, name => name);
         var acknowledgements = page.Count == 0 ? [] : await ReadAcknowledgementsAsync(request, keys);
@@ -31,7 +34,7 @@ internal static class AlarmViews
                 keys.ItemsOf(name), first, request.Cancellation);
             if (AlarmList.Of(request.Connection, [.. causes, .. acknowledgements]).TryGetValue(name, out var alarm))
             {
-                rows.Add(Describe(alarm with { Count = (int)count }));
+                rows.Add(AddActions(Describe(alarm with { Count = (int)count }), request, name, revision));
             }
         }
 
@@ -43,7 +46,7 @@ internal static class AlarmViews
         var name = NameOf(request);
         var keys = new AlarmKeys(request.Connection.Root);
         var prefix = keys.ItemsOf(name);
-        var (causes, _, _) = await request.Connection.SelectAsync(
+        var (causes, _, revision) = await request.Connection.SelectAsync(
             prefix, new RangeRequest { KeysOnly = true }, request.Cancellation);
         var (page, total) = request.SelectPage(causes, cause => cause.Key[prefix.Length..]);
         var rows = new List<JsonNode>();
@@ -57,24 +60,81 @@ internal static class AlarmViews
         var shown = request.PageOf(rows, total);
         shown["acknowledgement"] = Describe(
             AlarmList.Of(request.Connection, [.. causes.Take(1), .. known]).GetValueOrDefault(name)?.Acknowledgement);
-        return shown;
+        shown["count"] = causes.Count;
+        return AddActions(shown, request, name, revision);
     }
 
     private static async Task<string> AcknowledgeAsync(ViewRequest request)
     {
         var name = NameOf(request);
-        var note = PlainText.Line(request.FindTyped("note"));
-        var exists = await new ClusterAlarms(request.Connection)
-            .AcknowledgeAsync(name, request.Cluster.Author, note, request.Cancellation);
-        return exists ? $"{name} is acknowledged: no reminders for 24 hours." : $"{name} is already over.";
+        var keys = new AlarmKeys(request.Connection.Root);
+        var counting = new RangeRequest { CountOnly = true };
+        if ((await request.Connection.SelectAsync(keys.ItemsOf(name), counting, request.Cancellation)).Count == 0)
+        {
+            return $"{name} is already over.";
+        }
+
+        var (text, lease) = await new ClusterAlarms(request.Connection).PrepareAcknowledgementAsync(
+            request.Cluster.Author, PlainText.Line(request.FindTyped("note")), request.Cancellation);
+        var key = keys.AcknowledgementOf(name);
+        var change = new EtcdTransaction().Overwrite(key, text, lease);
+        var unchanged = new Compare { Target = CompareTarget.Mod, ModRevision = NextAfterSeen(request) };
+        return (await CommitAsync(request, change, EtcdRange.Key(key), unchanged)).Succeeded
+            ? $"{name} is acknowledged: no reminders for 24 hours."
+            : throw ViewException.Conflict($"Nothing was changed: {name} was acknowledged in the meantime.");
     }
 
     private static async Task<string> EndAsync(ViewRequest request)
     {
         var name = NameOf(request);
-        var count = await new ClusterAlarms(request.Connection).EndAllAsync(name, request.Cancellation);
-        return count > 0 ? $"{name} has ended. Receivers are notified after a minute." : $"{name} is already over.";
+        var causes = EtcdRange.Prefix(new AlarmKeys(request.Connection.Root).ItemsOf(name));
+        var known = new Compare { Target = CompareTarget.Create, CreateRevision = NextAfterSeen(request) };
+        var result = await CommitAsync(request, new EtcdTransaction().Delete(causes), causes, known);
+        if (!result.Succeeded)
+        {
+            throw ViewException.Conflict($"Nothing was changed: {name} has a new cause that you have not seen.");
+        }
+
+        return result.Responses[0].ResponseDeleteRange.Deleted > 0
+            ? $"{name} has ended. Receivers are notified after a minute."
+            : $"{name} is already over.";
     }
+
+    private static long NextAfterSeen(ViewRequest request) =>
+        request.RequireNumber("revision", max: long.MaxValue - 1) + 1;
+
+    // Commits a change if each of these keys has a lower revision than the comparison has.
+    private static Task<TxnResponse> CommitAsync(
+        ViewRequest request, EtcdTransaction change, EtcdRange keys, Compare comparison)
+    {
+        change.Request.Compare.Add(
+            new Compare(comparison) { Key = keys.Begin, RangeEnd = keys.End, Result = CompareResult.Less });
+        return request.Connection.CallAsync(
+            EtcdMethods.Txn, change.Request, request.Connection.Limits, request.Cancellation);
+    }
+
+    // Everything that is read afterward has at least this revision.
+    private static async Task<long> ReadRevisionAsync(ViewRequest request, string prefix) =>
+        (await request.Connection.SelectAsync(prefix, new() { CountOnly = true }, request.Cancellation)).Revision;
+
+    private static JsonObject AddActions(JsonObject alarm, ViewRequest request, string name, long revision)
+    {
+        var keys = new AlarmKeys(request.Connection.Root);
+        alarm["revision"] = $"{revision}";
+        alarm["mayAcknowledge"] = request.MayWrite(keys.AcknowledgementOf(name));
+        alarm["mayEnd"] = request.MayWrite(keys.ItemsOf(name));
+        return alarm;
+    }
+
+    // The text of a cause is also for emails, so it names commands. The console has buttons for them.
+    private static string? FindRemedy(string link) => link.Split('/', '?')[1] switch
+    {
+        "sagas" => "Show the saga",
+        "jobs" => "Show the job and its runs",
+        "configuration" => "Show the reason and the releases",
+        "messages" => "Show the dead letters",
+        _ => null,
+    };
 
     private static string NameOf(ViewRequest request) => request.Require("name") is var name && AlarmKeys.IsName(name)
         ? name
@@ -108,6 +168,7 @@ internal static class AlarmViews
         ["name"] = PlainText.Name(cause.Name),
         ["text"] = PlainText.Line(cause.Text),
         ["link"] = AlarmLinks.Of(alarm, cause.Name),
+        ["remedy"] = FindRemedy(AlarmLinks.Of(alarm, cause.Name)),
     };
 
     private static JsonObject? Describe(AlarmAcknowledgement? one) =>

@@ -18,6 +18,7 @@ internal static class DocumentViews
     [
         new("config/list", ListAsync),
         new("config/show", ShowAsync),
+        new("config/values", ListValuesAsync),
         new("config/releases", ListReleasesAsync),
         new("config/instances", ListInstancesAsync),
         new("config/release", ShowReleaseAsync),
@@ -99,6 +100,12 @@ internal static class DocumentViews
         return shown;
     }
 
+    private static async Task<JsonObject> ListValuesAsync(ViewRequest request)
+    {
+        var number = (int)request.RequireNumber("release", max: int.MaxValue);
+        return DescribeValues(request, await ReaderOf(request).ReadReleaseAsync(number, request.Cancellation));
+    }
+
     private static JsonObject DescribeValues(ViewRequest request, Release release) => request.PageOf(
         release.Values,
         value => $"{value.Key} {DocumentReplacement.Hide(value.Value)}",
@@ -158,8 +165,8 @@ internal static class DocumentViews
         {
             ["mayReturn"] = MayChange(request) && state.Rollout is null && number != state.Release,
             ["from"] = from,
-            ["changes"] = Describe(ValueChange.Between(earlier.Values, release.Values)),
-            ["values"] = DescribeValues(request, release),
+            ["changes"] = request.PageOf(
+                ValueChange.Between(earlier.Values, release.Values), change => change.Name, Describe),
         };
     }
 

@@ -44,8 +44,7 @@ internal static class LimitViews
     {
         ["name"] = quota.Name,
         ["rules"] = PlainText.Line(string.Join("; ", quota.Rules)),
-        ["used"] = quota.Used + quota.Partitions.Sum(one => one.Used),
-        ["demand"] = quota.Demands.Count > 0 ? quota.Demands.Sum() : null,
+        ["use"] = quota.Use,
         ["partitions"] = quota.Partitions.Count,
         ["hasMore"] = quota.Overflow is not null,
     };

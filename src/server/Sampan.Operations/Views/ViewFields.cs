@@ -60,12 +60,12 @@ internal abstract class ViewFields(IReadOnlyDictionary<string, string> fields)
     public long RequireNumber(string name, long min = 0, long max = long.MaxValue) =>
         FindNumber(name, min, max) ?? throw new ViewException($"The field {name} is empty.");
 
-    /// <summary>Returns the page that begins at the field <c>skip</c>, of the items that contain <c>q</c>.</summary>
+    /// <summary>Returns the page that begins at the field <c>page</c>, of the items that contain <c>q</c>.</summary>
     public (List<T> Items, int Total) SelectPage<T>(IEnumerable<T> items, Func<T, string> textOf, int size = RowsMax)
     {
         var wanted = FindTyped("q") ?? string.Empty;
         var found = items.Where(item => textOf(item).Contains(wanted, StringComparison.OrdinalIgnoreCase)).ToList();
-        return ([.. found.Skip(Skip).Take(size)], found.Count);
+        return ([.. found.Skip((int)FindSkipped(found.Count, size)).Take(size)], found.Count);
     }
 
     /// <summary>Describes the page of <see cref="SelectPage"/>.</summary>
@@ -76,10 +76,25 @@ internal abstract class ViewFields(IReadOnlyDictionary<string, string> fields)
     }
 
     /// <summary>Describes a page whose rows the caller has selected.</summary>
-    public JsonObject PageOf(IEnumerable<JsonNode> rows, int total, int size = RowsMax) =>
-        new() { ["rows"] = ListOf(rows), ["total"] = total, ["skip"] = Skip, ["size"] = size };
+    public JsonObject PageOf(IEnumerable<JsonNode> rows, long total, int size = RowsMax)
+    {
+        var skipped = FindSkipped(total, size);
+        return new()
+        {
+            ["rows"] = ListOf(rows),
+            ["total"] = total,
+            ["first"] = skipped + 1,
+            ["previous"] = skipped > 0 ? $"{Math.Max(0, skipped - size)}" : null,
+            ["next"] = skipped + size < total ? $"{skipped + size}" : null,
+        };
+    }
 
-    private int Skip => (int)(FindNumber("skip", max: int.MaxValue) ?? 0);
+    /// <summary>Returns the number of rows before the page. If the list has shrunk, the page is its last one.</summary>
+    public long FindSkipped(long total, int size)
+    {
+        var wanted = FindNumber("page") ?? 0;
+        return wanted < total ? wanted : Math.Max(0, total - 1) / size * size;
+    }
 
     private sealed class Plain(IReadOnlyDictionary<string, string> fields) : ViewFields(fields);
 }

@@ -42,7 +42,10 @@ internal sealed class ClusterProblems(ClusterHealth health, Func<ulong, string> 
     private Problem DescribeAbsent(Member member, bool isConnected)
     {
         var name = nameOf(member.Store.Value);
-        var witness = health.Reports.FirstOrDefault(one => one.Value.Peers.Contains(member.Store.Value)).Key;
+
+        // This member's own report can be older than the end of its connection.
+        var witness = health.Reports
+            .FirstOrDefault(one => one.Key != Self && one.Value.Peers.Contains(member.Store.Value)).Key;
         if (!isConnected && witness != 0 && Self != 0)
         {
             return new(

@@ -21,6 +21,9 @@ internal sealed class ClusterSurvey(StoreHost host, Func<PlacementState> getPlac
     private readonly SemaphoreSlim _running = new(1);
     private (ClusterHealth Health, long BegunAt)? _latest;
 
+    /// <summary>How long it waits for a member; null for the usual time of questions.</summary>
+    public TimeSpan? AnswerLimit { get; init; }
+
     /// <summary>The members of the cluster, as this member knows them.</summary>
     public Member[] Members => host.StatusOf(EtcdGroup.Id)?.Configuration.Members.ToArray() ?? [];
 
@@ -65,7 +68,10 @@ internal sealed class ClusterSurvey(StoreHost host, Func<PlacementState> getPlac
     private async Task<Dictionary<ulong, MemberReport>> AskAsync(
         IEnumerable<ulong> members, CancellationToken cancellation)
     {
-        var answers = await host.Questions.AskAsync(members, Question.Report, [], cancellation).ConfigureAwait(false);
+        var asking = AnswerLimit is { } limit
+            ? host.Questions.AskAsync(members, Question.Report, [], limit, cancellation)
+            : host.Questions.AskAsync(members, Question.Report, [], cancellation);
+        var answers = await asking.ConfigureAwait(false);
         var reports = new Dictionary<ulong, MemberReport>();
         foreach (var (member, answer) in answers)
         {

@@ -5,32 +5,34 @@ namespace Sampan.Server.Page;
 
 /// <summary>
 /// Serves the files of the console at <c>/ui/</c>, and lets it read the answers of this member. The console uses
-/// <see cref="ConsoleService"/>, the JSON API, and <c>/metrics</c> and <c>/health</c> of all members.
+/// <see cref="ConsoleService"/>, <see cref="ConsoleRequests"/> and the JSON API.
 /// </summary>
-internal sealed class ClusterPage
+internal sealed class ClusterPage(PageOrigins origins, ConsoleRequests requests)
 {
     private const string Root = "/ui";
 
     private static readonly FrozenDictionary<string, (string Type, byte[] Content)> _files = ReadFiles();
 
-    private readonly PageOrigins _origins;
-    private readonly PageRelay _relay;
-
-    /// <summary>Creates the page of this member.</summary>
-    public ClusterPage(PageOrigins origins, PageRelay relay) => (_origins, _relay) = (origins, relay);
-
     /// <summary>Answers a request for the page, and passes all others to the next middleware.</summary>
-    public Task InvokeAsync(HttpContext http, RequestDelegate next) =>
-        http.Request.Path.StartsWithSegments($"{Root}/members", StringComparison.Ordinal, out var ofMember)
-            ? _relay.AskAsync(http, ofMember.Value ?? string.Empty)
-        : http.Request.Path.StartsWithSegments(Root, StringComparison.Ordinal, out var file) ? AnswerAsync(http, file)
-        : http.Request.Headers.Origin.Count > 0 ? AllowAsync(http, next)
-        : next(http);
+    public Task InvokeAsync(HttpContext http, RequestDelegate next)
+    {
+        var path = http.Request.Path;
+        if (path.StartsWithSegments(Root, StringComparison.Ordinal, out var file)
+            && path.Value is not ConsoleRequests.StatePath)
+        {
+            return AnswerAsync(http, file);
+        }
+
+        return http.Request.Headers.Origin.Count > 0 ? AllowAsync(http, next) : PassAsync(http, next);
+    }
+
+    private Task PassAsync(HttpContext http, RequestDelegate next) =>
+        ConsoleRequests.Concerns(http.Request) ? requests.InvokeAsync(http, next) : next(http);
 
     private async Task AllowAsync(HttpContext http, RequestDelegate next)
     {
         var origin = http.Request.Headers.Origin.ToString();
-        if (await _origins.ContainsAsync(origin, http).ConfigureAwait(false))
+        if (await origins.ContainsAsync(origin, http).ConfigureAwait(false))
         {
             var headers = http.Response.Headers;
             headers.AccessControlAllowOrigin = origin;
@@ -48,7 +50,7 @@ internal sealed class ClusterPage
             http.Request.Headers.Remove("Origin");
         }
 
-        await next(http).ConfigureAwait(false);
+        await PassAsync(http, next).ConfigureAwait(false);
     }
 
     private async Task AnswerAsync(HttpContext http, PathString path)
@@ -78,8 +80,7 @@ internal sealed class ClusterPage
         response.Headers.CacheControl = "no-cache";
         response.Headers.XContentTypeOptions = "nosniff";
         response.Headers["Referrer-Policy"] = "no-referrer";
-        response.Headers.ContentSecurityPolicy = PolicyOf(
-            await _origins.GetClientUrlsAsync(http.RequestAborted).ConfigureAwait(false));
+        response.Headers.ContentSecurityPolicy = PolicyOf(await origins.GetClientUrlsAsync().ConfigureAwait(false));
         if (HttpMethods.IsGet(request.Method))
         {
             await response.Body.WriteAsync(file.Content, http.RequestAborted).ConfigureAwait(false);

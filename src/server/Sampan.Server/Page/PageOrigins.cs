@@ -1,8 +1,5 @@
 using System.Net;
 using Microsoft.AspNetCore.Http;
-using Sampan.Etcd.Machine;
-using Sampan.MultiRaft.Abstractions;
-using Sampan.Protocol.Etcd;
 using Sampan.Server.Options;
 
 namespace Sampan.Server.Page;
@@ -12,23 +9,9 @@ namespace Sampan.Server.Page;
 /// host name counts only if it is in a client URL of a member. Otherwise, an attacker could let a name resolve first to
 /// another server, and then to this one, and the page from the first one would have access. Any thread.
 /// </summary>
-internal sealed class PageOrigins
+internal sealed class PageOrigins(ServerOptions options, ClusterReadings cluster)
 {
     private const string LocalHost = "localhost";
-
-    private static readonly TimeSpan _timeLimit = TimeSpan.FromSeconds(1);
-
-    private readonly ServerOptions _options;
-    private readonly IGroupDirectory _groups;
-    private readonly TimeProvider _time;
-
-    /// <summary>Creates the check of this member.</summary>
-    public PageOrigins(ServerOptions options, IGroupDirectory groups, TimeProvider time)
-    {
-        _options = options;
-        _groups = groups;
-        _time = time;
-    }
 
     /// <summary>Whether a request comes from a page that this member, or another one, has served.</summary>
     public async Task<bool> ContainsAsync(string origin, HttpContext http)
@@ -39,37 +22,15 @@ internal sealed class PageOrigins
         }
 
         return IsOwn(page, http) || IsTunneled(page, http.Request)
-            || (await GetClientUrlsAsync(http.RequestAborted).ConfigureAwait(false)).Exists(url => AreSame(url, page));
+            || (await GetClientUrlsAsync().ConfigureAwait(false)).Exists(url => AreSame(url, page));
     }
 
     /// <summary>Returns the client URLs of all members that this member knows.</summary>
-    public async Task<List<Uri>> GetClientUrlsAsync(CancellationToken cancellation)
+    public async Task<List<Uri>> GetClientUrlsAsync()
     {
-        var urls = new List<string>(_options.ClientUrls);
-        using var limit = new CancellationTokenSource(_timeLimit, _time);
-        using var linked = CancellationTokenSource.CreateLinkedTokenSource(limit.Token, cancellation);
-        try
-        {
-            if (_groups.TryGet(EtcdGroup.Id, out var group))
-            {
-                var read = await group.ReadAsync(
-                    EtcdCodec.Encode(EtcdQueryKind.MemberList, []), ReadConsistency.Local, linked.Token)
-                    .ConfigureAwait(false);
-                EtcdCodec.Decode(read.Answer, out var bytes);
-                var members = MemberListResponse.Parser.ParseFrom(bytes.Span).Members;
-                urls.AddRange(members.SelectMany(member => member.ClientURLs));
-            }
-        }
-        catch (RaftException)
-        {
-            // A member without usable data knows only its own URLs.
-        }
-        catch (OperationCanceledException)
-        {
-            // So does one that does not answer in time.
-        }
-
-        return [.. urls.Distinct(StringComparer.Ordinal).Select(url => new Uri(url))];
+        var members = await cluster.ReadRecordsAsync().ConfigureAwait(false);
+        var urls = options.ClientUrls.Union(members.SelectMany(member => member.ClientURLs), StringComparer.Ordinal);
+        return [.. urls.Select(url => new Uri(url))];
     }
 
     // A page on localhost that calls its own address has come through the same tunnel. No name is involved that an
@@ -82,8 +43,8 @@ internal sealed class PageOrigins
     {
         if (IsLocal(page))
         {
-            return _options.ClientEndpoints.Any(endpoint => endpoint.Port == page.Port
-                && _options.TlsClientEndpoints.Contains(endpoint) == IsTls(page)
+            return options.ClientEndpoints.Any(endpoint => endpoint.Port == page.Port
+                && options.TlsClientEndpoints.Contains(endpoint) == IsTls(page)
                 && (IPAddress.IsLoopback(endpoint.Address)
                     || endpoint.Address.Equals(IPAddress.Any) || endpoint.Address.Equals(IPAddress.IPv6Any)));
         }

@@ -1,6 +1,5 @@
 using System.Text.Json.Nodes;
 using Sampan.Composition;
-using Sampan.Etcd.Machine.Users;
 using Sampan.GroupAccess;
 using Sampan.Grpc;
 using Sampan.MultiRaft.Abstractions;
@@ -13,18 +12,19 @@ using Sampan.Sessions;
 namespace Sampan.Server.Page;
 
 /// <summary>Shows where the keys and the messages are, and what the cluster has decided about them.</summary>
-internal static class RegionViews
+internal sealed class RegionViews(StoreHost host, ClusterReadings cluster)
 {
     private const int DecisionsMax = 10, KeysLengthMax = 130;
 
     private static readonly TimeSpan _timeLimit = TimeSpan.FromSeconds(5);
     private static readonly CommandSet<PlacementState> _commands = PlacementCommands.CreateSet();
 
-    /// <summary>Returns a page of regions, the members with their shares, and the latest decisions.</summary>
-    public static async Task<JsonObject> ListAsync(
-        StoreHost host, ViewFields request, AuthUser? user, CancellationToken cancellation)
+    /// <summary>A page of regions, the members with their shares, and the latest decisions.</summary>
+    public MemberView List => new("regions/list", ListAsync);
+
+    private async Task<JsonObject> ListAsync(MemberRequest request)
     {
-        if (user is { IsRoot: false })
+        if (request.User is { IsRoot: false })
         {
             throw new GrpcException(GrpcStatusCode.PermissionDenied, "Only users with the role root see the regions.");
         }
@@ -35,6 +35,7 @@ internal static class RegionViews
             return request.PageOf([], total: 0);
         }
 
+        var reading = await cluster.ReadAsync().ConfigureAwait(false);
         var placement = new CommandClient<PlacementState>(
             _commands, new LocalChannel(RegionNumber.Placement, host), _timeLimit, host.Time);
         var regions = new List<KnownRegion>();
@@ -50,39 +51,42 @@ internal static class RegionViews
         var shown = request.PageOf(
             used,
             region => $"{RegionNumber.NameOf(region.Region)} {RegionText.KeysOf(region)} {text.DescribeChange(region)}",
-            region => Describe(region, text));
+            region => Describe(region, text, reading));
         ReportedRegion[] reports = [.. used.Select(region => region.Report).OfType<ReportedRegion>()];
         var decisions = await ReadAsync(new ListDecisions(Count: DecisionsMax)).ConfigureAwait(false);
         shown["bytes"] = reports.Sum(report => report.Bytes);
         shown["members"] = ViewFields.ListOf(stores.Where(store => !store.IsRemoved)
-            .OrderBy(store => store.Name, StringComparer.Ordinal).Select(store => Describe(store, reports)));
+            .OrderBy(store => store.Name, StringComparer.Ordinal).Select(store => Describe(store, reports, reading)));
         shown["decisions"] = ViewFields.ListOf(decisions.Select(Describe));
         shown["pausedUntil"] = await ReadAsync(new ReadPause()).ConfigureAwait(false);
         shown["warnings"] = ViewFields.ListOf(await ReadAsync(new ListWarnings()).ConfigureAwait(false));
         return shown;
 
-        // The copy of this member is enough, and answers also while the cluster has no majority.
+        // The copy of this member is enough, and answers also while the placement group has no leader.
         ValueTask<T> ReadAsync<T>(IQuery<PlacementState, T> query) =>
-            placement.ReadAsync(query, ReadConsistency.Local, cancellation);
+            placement.ReadAsync(query, ReadConsistency.Local, request.Cancellation);
     }
 
-    private static JsonObject Describe(KnownRegion region, RegionText text) => new()
+    // The last report of a region stays when its leader fails.
+    private static JsonObject Describe(KnownRegion region, RegionText text, ClusterReading reading) => new()
     {
         ["name"] = RegionNumber.NameOf(region.Region),
         ["keys"] = PlainText.Line(RegionText.KeysOf(region), KeysLengthMax),
         ["bytes"] = region.Report?.Bytes,
-        ["leader"] = text.NameOf(region.Report?.Leader ?? 0),
+        ["leader"] = region.Report?.Leader is { } leader && reading.Answers(leader) ? text.NameOf(leader) : null,
         ["voters"] = text.NamesOf(region.Report?.Voters ?? []),
         ["learners"] = text.NamesOf(region.Report?.Learners ?? []),
         ["rate"] = region.Report is { IsQueue: false } report ? report.RequestsPerSecond : null,
         ["change"] = text.DescribeChange(region),
     };
 
-    private static JsonObject Describe(KnownStore store, ReportedRegion[] regions) => new()
+    private static JsonObject Describe(KnownStore store, ReportedRegion[] regions, ClusterReading reading) => new()
     {
         ["name"] = store.Name,
         ["isDraining"] = store.IsDraining,
-        ["leads"] = regions.Count(region => region.Leader == store.Report.Store),
+        ["leads"] = reading.Answers(store.Report.Store)
+            ? regions.Count(region => region.Leader == store.Report.Store)
+            : null,
         ["has"] = regions.Count(region => region.Voters.Concat(region.Learners).Contains(store.Report.Store)),
     };
 

@@ -1,100 +1,86 @@
 // Shows, acknowledges and ends alarms.
 
-import { addressFrom, readAddress } from './address.js';
+import { addressFrom } from './address.js';
+import { confirm } from './dialog.js';
 import { h } from './elements.js';
-import { page } from './members.js';
-import {
-  badge, banner, button, buttons, field, heading, link, more, pagedTable, pageFields, panel, table,
-} from './parts.js';
-import { ask, change, confirm } from './requests.js';
-import { number } from './text.js';
+import { pagedTable, pageFields } from './pager.js';
+import { actionColumn, badge, banner, button, field, heading, link, more, panel, table } from './parts.js';
+import { ask } from './requests.js';
+import { number, plural } from './text.js';
 
-let reading = null;
+/** @import { View } from './view.js' */
 
-// The user and the root for which the cluster has refused the alarms. It logs each refusal, so this is not repeated.
-let refused;
-
-// The console says that there are no alarms only when it has read that.
-async function readAlarms(viewer) {
-  try {
-    page.alarms = await ask('alarms/list');
-  } catch ({ needsUser, isDenied }) {
-    if (needsUser || isDenied) {
-      refused = viewer;
-      page.alarms = { rows: [], total: 0, needsUser,
-        unknown: 'The alarms are unknown without a user who may read them.' };
-    } else {
-      page.alarms = { ...page.alarms, needsUser, unknown: 'The alarms cannot be read.' };
-    }
-  }
-
-  reading = null;
-}
-
-export function pollAlarms() {
-  const viewer = `${page.token} ${readAddress().query.root}`;
-  return viewer === refused ? null : reading ??= readAlarms(viewer);
-}
-
-const acknowledge = name => confirm({
+/** @type {(name: string, alarm: AlarmActions) => void} */
+const acknowledge = (name, { revision }) => confirm({
   title: `Acknowledge ${name}`,
   text: 'The receivers get no reminders of this alarm for 24 hours.',
   fields: field('What are you doing about it?', 'note'),
   verb: 'Acknowledge',
-  run: values => change('alarms/acknowledge', { ...values, name }),
-});
+}, 'alarms/acknowledge', { name, revision });
 
-const end = name => confirm({
+/** @type {(name: string, alarm: AlarmActions) => void} */
+const end = (name, { revision, count }) => confirm({
   title: `End ${name}?`,
-  text: 'All causes of the alarm are removed, and the receivers are told that it is over. That repairs nothing.',
+  text: `That removes ${plural(count, 'cause')}, and tells the receivers that the alarm is over. It repairs nothing.`,
   verb: 'End the alarm',
   isDangerous: true,
-  run: () => change('alarms/end', { name }),
-});
+}, 'alarms/end', { name, revision });
 
-const actionsOf = name => [
-  button('Acknowledge', () => acknowledge(name), { label: `Acknowledge ${name}` }),
-  button('End', () => end(name), { label: `End ${name}` }),
+/** @type {(name: string, alarm: AlarmActions) => Content} */
+const actionsOf = (name, alarm) => [
+  alarm.mayAcknowledge && button('Acknowledge', () => acknowledge(name, alarm), { label: `Acknowledge ${name}` }),
+  alarm.mayEnd && button('End', () => end(name, alarm), { label: `End ${name}` }),
 ];
 
-const describe = ({ by, note }) => `${by}${note ? `: ${note}` : ''}`;
+/** @param {{ by: string, note: string }} acknowledgement */
+const describe = ({ by, note }) => note ? `${by}: ${note}` : by;
 
-const columns = [
+/** @param {Cause} cause */
+const showCause = ({ text, remedy, link: address }) =>
+  h('p', {}, text, remedy && [' ', h('a', { href: addressFrom(address) }, remedy)]);
+
+/**
+ * @param {Alarm[]} rows
+ * @returns {Column<Alarm>[]}
+ */
+const columnsOf = rows => [
   ['Alarm', alarm => h('a', { href: addressFrom(alarm.link) }, alarm.name)],
   ['Causes', ({ name, count, causes }) => [
-    causes.map(cause => h('p', {}, cause.text)),
+    causes.map(showCause),
     count > causes.length && link(`${number(count - causes.length)} more`, ['alarms', name]),
   ], 'wide'],
   ['State', ({ acknowledgement }) => acknowledgement
     ? [badge('acknowledged', 'warn'), more(describe(acknowledgement))]
     : badge('active', 'bad')],
-  ['Actions', alarm => buttons(actionsOf(alarm.name))],
+  ...actionColumn(rows, alarm => alarm.mayAcknowledge || alarm.mayEnd, alarm => actionsOf(alarm.name, alarm)),
 ];
 
-export const alarmTable = ({ rows, total }) => [
-  table(columns, rows, alarm => alarm.name),
+/** @param {Page<Alarm>} page */
+export const alarmTable = ({ rows, total = 0 }) => [
+  table(columnsOf(rows), rows, alarm => alarm.name),
   total > rows.length && h('p', {}, link(`All ${number(total)} alarms`, ['alarms'])),
 ];
 
-export async function showAlarm([name]) {
+/** @param {View} view */
+export async function showAlarms({ parts: [name] }) {
   const parents = [link('Overview', [])];
   if (!name) {
     const alarms = await ask('alarms/list', pageFields());
-    return [heading('Alarms', { parents }), panel('Alarms', pagedTable(alarms, {
-      label: 'alarms', columns, keyOf: alarm => alarm.name, ifEmpty: 'There are no alarms.',
-    }))];
+    return [
+      heading('Alarms', { parents }),
+      panel('Alarms', pagedTable(alarms, {
+        label: 'alarms', columns: columnsOf(alarms.rows), keyOf: alarm => alarm.name, ifEmpty: 'There are no alarms.',
+      })),
+    ];
   }
 
   const alarm = await ask('alarms/show', { ...pageFields(), name });
   return [
-    heading(name, { parents, actions: alarm.total > 0 && actionsOf(name) }),
+    heading(name, { parents, actions: alarm.count > 0 && actionsOf(name, alarm) }),
     alarm.acknowledgement && banner('warn', 'The alarm is acknowledged.', describe(alarm.acknowledgement)),
     panel('Causes', pagedTable(alarm, {
       label: 'causes',
-      columns: [
-        ['Cause', cause => h('a', { href: addressFrom(cause.link) }, cause.name)], ['Text', cause => cause.text,
-          'wide'],
-      ],
+      columns: [['Cause', cause => h('a', { href: addressFrom(cause.link) }, cause.name)], ['Text', showCause, 'wide']],
       keyOf: cause => cause.name,
       ifEmpty: 'This alarm is not active.',
     })),

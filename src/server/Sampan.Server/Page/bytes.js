@@ -1,57 +1,83 @@
 // Converts keys and values, which are any bytes, to text and back.
 
-export const toBase64 = raw => btoa(Array.from(raw, one => String.fromCharCode(one)).join(''));
+const encoder = new TextEncoder();
 
-// Ten times as fast as Uint8Array.from, because lists can have 10 MB.
-export function fromBase64(text) {
-  const characters = atob(text ?? '');
-  const raw = new Uint8Array(characters.length);
-  for (let at = 0; at < raw.length; at++) {
-    raw[at] = characters.charCodeAt(at);
-  }
+/** @param {string} text */
+export const encode = text => encoder.encode(text);
 
-  return raw;
-}
+/** @param {string | undefined} text */
+export const fromBase64 = text => Uint8Array.fromBase64(text ?? '');
 
-// Returns the text of bytes, or null if they are no text.
-export function textOf(raw) {
+/**
+ * Returns the text of bytes; null if they are not UTF-8.
+ * @param {Uint8Array} bytes
+ * @param {boolean} isCut Whether the bytes can end within a character.
+ */
+export function decode(bytes, isCut = false) {
   try {
-    const text = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true }).decode(raw);
-    return /[\x00-\x08\x0e-\x1f\x7f]/.test(text) ? null : text;
+    return new TextDecoder('utf-8', { fatal: true, ignoreBOM: true }).decode(bytes, { stream: isCut });
   } catch {
     return null;
   }
 }
 
-const hexOf = byte => byte.toString(16).padStart(2, '0');
+/** @param {Uint8Array} bytes */
+const escapeBytes = bytes => bytes.toHex().replace(/../g, '\\x$&');
 
-// Keys are one line of visible text. Other bytes are shown as \xNN, which the search accepts too.
-export function nameOf(key) {
-  const text = textOf(key);
-  const isVisible = one => one > 0x1f && one < 0x7f && one !== 0x5c;
-  return text !== null && !/[\p{C}\p{Zl}\p{Zp}\\]/u.test(text)
-    ? text
-    : Array.from(key, one => isVisible(one) ? String.fromCharCode(one) : `\\x${hexOf(one)}`).join('');
+/**
+ * Returns the characters of bytes, with \xNN for each byte that belongs to none, and \\ for a backslash.
+ * @param {Uint8Array} bytes
+ */
+export function escapeInvalid(bytes) {
+  let text = '';
+  for (let at = 0; at < bytes.length;) {
+    // The first byte of a character begins with a one for each of its bytes.
+    const length = Math.min(4, Math.max(1, Math.clz32(~(bytes[at] << 24))));
+    const character = bytes[at] < 0x80 ? String.fromCharCode(bytes[at]) : decode(bytes.subarray(at, at + length));
+    text += character?.replace('\\', '\\\\') ?? escapeBytes(bytes.subarray(at, at + 1));
+    at += character === null ? 1 : length;
+  }
+
+  return text;
 }
 
+/**
+ * Returns a key as one line in which each byte is visible. `keyOf` reads it again.
+ * @param {Uint8Array} key
+ */
+export const nameOf = key =>
+  escapeInvalid(key).replace(/[\p{C}\p{Zl}\p{Zp}]|^\s|\s$/gu, found => escapeBytes(encode(found)));
+
+/** @param {string} name */
 export function keyOf(name) {
-  const parts = name.split(/\\x([0-9a-f]{2})/i);
-  return Uint8Array.from(parts.flatMap(
-    (part, at) => at % 2 === 1 ? [parseInt(part, 16)] : [...new TextEncoder().encode(part)]));
+  const parts = name.split(/(\\x[0-9a-fA-F]{2}|\\\\)/).map((part, at) => {
+    if (at % 2 === 0) {
+      return encode(part);
+    }
+
+    return part === '\\\\' ? encode('\\') : Uint8Array.fromHex(part.slice(2));
+  });
+  return Uint8Array.from(parts.flatMap(part => [...part]));
 }
 
-// Returns the first key after all keys with this prefix; one zero byte if there is none.
+/**
+ * Returns the first key after all keys with this prefix; no bytes if there is none.
+ * @param {Uint8Array} prefix
+ */
 export function endOf(prefix) {
   const last = prefix.findLastIndex(one => one < 0xff);
-  return last < 0 ? Uint8Array.of(0) : Uint8Array.from([...prefix.slice(0, last), prefix[last] + 1]);
+  return last < 0 ? new Uint8Array() : Uint8Array.of(...prefix.subarray(0, last), prefix[last] + 1);
 }
 
-export function formatHex(raw) {
+/** @param {Uint8Array} bytes */
+export function formatHex(bytes) {
+  const width = 16;
   const lines = [];
-  for (let at = 0; at < raw.length; at += 8) {
-    const part = [...raw.subarray(at, at + 8)];
-    const text = part.map(one => one > 0x1f && one < 0x7f ? String.fromCharCode(one) : '.').join('');
-    lines.push(`${at.toString(16).padStart(6, '0')}  ${part.map(hexOf).join(' ').padEnd(23)}  ${text}`);
+  for (let at = 0; at < bytes.length; at += width) {
+    const part = bytes.subarray(at, at + width);
+    const digits = part.toHex().replace(/../g, '$& ').padEnd(3 * width);
+    const text = String.fromCharCode(...part).replace(/[^ -~]/g, '.');
+    lines.push(`${at.toString(16).padStart(6, '0')}  ${digits} ${text}`);
   }
 
   return lines.join('\n');

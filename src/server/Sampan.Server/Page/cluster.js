@@ -1,120 +1,105 @@
 // Shows the members, their load, and the regions with the latest decisions about them.
 
 import { h } from './elements.js';
-import { figure, ratesOf } from './graphs.js';
-import { findLeader, isWell, lagOf, page } from './members.js';
-import { growth, minuteMs, slowest, total } from './metrics.js';
-import {
-  badge, empty, facts, heading, link, more, note, pagedTable, pageFields, section, table, time,
-} from './parts.js';
-import { ask, explain } from './requests.js';
-import { bytes, clock, number, plural, rate, seconds } from './text.js';
+import { figure, series } from './graphs.js';
+import { conditionBanners, describeAge } from './overview.js';
+import { pagedTable, pageFields } from './pager.js';
+import { badge, facts, heading, known, link, more, note, section, table, time } from './parts.js';
+import { ask } from './requests.js';
+import { findState } from './state.js';
+import { counted, number, plural, seconds, size } from './text.js';
 
-const waitMs = 700;
+/** @import { View } from './view.js' */
 
-// The regions are read beside the view, because the members must be visible while no request gets an answer.
-let regions = {};
+/** @type {Record<string, Level | undefined>} */
+const roleLevels = { leader: 'good', 'no answer': 'bad', 'no leader': 'bad' };
 
-async function pollRegions() {
-  const viewer = JSON.stringify([page.token, pageFields()]);
-  if (regions.viewer !== viewer) {
-    regions = { viewer };
-  }
-
-  const state = regions;
-  if (!state.error?.needsUser && !state.error?.isDenied) {
-    state.reading ??= ask('regions/list', pageFields()).then(
-      answer => Object.assign(state, { answer, error: null, reading: null }),
-      error => Object.assign(state, { error, reading: null }));
-    await Promise.race([state.reading, new Promise(resolve => setTimeout(resolve, waitMs))]);
-  }
-}
-
-export async function showCluster() {
-  await pollRegions();
-  const wells = [...page.members.values()].filter(isWell);
-  const leader = findLeader();
-  const now = (leader ?? wells[0])?.now;
-  return [
-    heading('Cluster', { beside: note(page.margin) }),
-    section('Members', memberTable(), note('Disk sync: 99 % of the syncs in the last minute took at most this time.')),
-    now && section('Load', h('dl', { class: 'figures' }, showFigures(wells, now))),
-    now && section('Group of the etcd keys', facts([
-      ['Leader', leader?.name ?? 'none'], ['Term', number(now.term)], ['Commit index', number(now.commit)],
-      ['Entries in the log', number(now.logEntries)], ['Revision', number(now.revision)],
-    ])),
-    section('Regions', regions.error && empty(explain(regions.error)), regions.answer && showRegions(regions.answer)),
-    regions.answer?.decisions?.length > 0 && section('Latest decisions', decisionTable(regions.answer.decisions)),
-  ];
-}
-
-const limitOf = limit => limit === null ? '–' : `${limit < Infinity ? '≤ ' : ''}${seconds(limit)}`;
-
-function roleOf(member) {
-  if (!isWell(member)) {
-    return [badge('no answer', 'bad'), more(member.now && `since ${clock(member.now.at)}`)];
-  }
-
-  return member.now.isLeader ? badge('leader', 'good') : badge(member.isLearner ? 'learner' : 'follower');
-}
-
-function describeLag(member) {
-  if (member.now.isLeader || !findLeader()) {
+/** @param {number | null} limit The bound of a histogram's bucket. */
+function describeLimit(limit) {
+  if (limit === null) {
     return '–';
   }
 
-  return lagOf(member) > 0 ? `${number(lagOf(member))} entries` : 'up to date';
+  return limit === Number.MAX_VALUE ? 'many seconds' : `≤ ${seconds(limit)}`;
 }
 
-function memberTable() {
-  const ifWell = describe => member => isWell(member) ? describe(member) : '–';
-  return table([
-    ['Member', ({ id, name, urls }) => [name,
-      more(`${urls[0] ?? 'no address'}${id === page.home ? ' (this one)' : ''}`)]],
-    ['Role', roleOf],
-    ['Behind the leader', ifWell(describeLag)],
-    ['Disk sync', ifWell(member => limitOf(slowest([member], 'syncs')))],
-    ['Memory', ifWell(member => bytes(member.now.memory))],
-    ['Started', ifWell(({ now }) => [`${seconds(Date.now() / 1000 - now.startedAt)} ago`, more(now.version)])],
-  ], [...page.members.values()], member => member.id);
-}
+/** @param {View} view */
+export async function showCluster(view) {
+  const state = findState();
+  const regions = view.beside('regions', () => ask('regions/list', pageFields()));
 
-function showFigures(wells, now) {
-  const rateOf = (title, name) => {
-    const rates = ratesOf(wells.map(member => member.history), name);
-    return figure(title, `${rate(rates.at(-1) ?? 0)} /s`, `up to ${rate(Math.max(...rates))}`, rates);
-  };
-  const hasQuota = now.quota < 2 ** 60;
+  // Without a leader, the last reports of the regions can name leaders that no longer are.
+  const shown = state?.group ? regions.value : undefined;
   return [
-    rateOf('Writes', 'writes'),
-    rateOf('Reads', 'reads'),
-    figure('Failed requests', number(total(wells, one => growth(one, 'failures', minuteMs))), 'in the last minute'),
-    now.times.size > 0 && figure('Answer time', limitOf(slowest(wells, 'times')), '99 % in the last minute'),
-    figure(link('etcd keys', ['keys']), bytes(now.size),
-      hasQuota ? `${number(100 * now.size / now.quota, 1)} % of ${bytes(now.quota)}` : 'no quota'),
-    figure(link('Leases', ['keys', 'leases']), number(now.leases), ''),
-    figure('Watchers', number(total(wells, one => one.now.watchers)),
-      `${number(total(wells, one => one.now.slowWatchers))} wait for events`),
+    heading('Cluster'),
+    h('div', { id: 'problems', role: 'status' }, conditionBanners({})),
+    state && [
+      section('Members',
+        memberTable(state.members),
+        note('Disk sync: 99 % of the syncs in the last minute took at most this time.')),
+      section('Load', h('dl', { class: 'figures' }, showFigures(state))),
+      state.group && section('Group of the etcd keys', facts([
+        ['Term', counted(state.group.term)],
+        ['Commit index', counted(state.group.commitIndex)],
+        ['Revision', counted(state.group.revision)],
+      ])),
+      section('Regions',
+        state.group ? describeAge(regions) : note('The regions are unknown while the cluster is unavailable.'),
+        shown && showRegions(shown)),
+    ],
+    shown?.decisions && shown.decisions.length > 0 && section('Latest decisions', decisionTable(shown.decisions)),
   ];
 }
 
-function showRegions(answer) {
-  const { members = [], warnings = [], pausedUntil } = answer;
+/** @param {MemberState[]} members */
+const memberTable = members => table([
+  ['Member', one => [one.name, more(`${one.urls[0] ?? 'no address'}${one.isSelf ? ' (answers the console)' : ''}`)]],
+  ['Role', one => badge(one.role, roleLevels[one.role])],
+  ['Log', one => known(one.isUpToDate, isUpToDate => isUpToDate ? 'up to date' : 'behind')],
+  ['Disk sync', one => describeLimit(one.syncSeconds)],
+  ['Memory', one => known(one.memoryBytes, size)],
+  ['Started', one => [known(one.uptimeSeconds, uptime => `${seconds(uptime)} ago`), more(one.version)]],
+], members, one => one.id);
+
+/** @param {ClusterState} state */
+function showFigures({ figures, group }) {
+  const bound = figures.isPartial ? '≥ ' : '';
   return [
-    members.length > 0 && facts([
-      ['Size', bytes(answer.bytes)],
-      ...members.map(one => [
-        one.name, `leads ${number(one.leads)}, has ${plural(one.has, 'region')}${one.isDraining ? ', draining' : ''}`]),
-      ['Only repairs until', pausedUntil && time(pausedUntil)],
-    ]),
+    series('Writes', figures, 'writes', 'to both kinds of keys'),
+    series('Reads', figures, 'reads', 'of both kinds of keys'),
+    figure('Failed requests', bound + number(figures.failures), 'for etcd keys, in the last minute'),
+    figure('Answer time', describeLimit(figures.answerSeconds), '99 % in the last minute'),
+    group && figure(link('etcd keys', ['keys']), size(group.sizeBytes),
+      group.quotaBytes === null ? 'no quota' : `of ${size(group.quotaBytes)}`),
+    group && figure(link('Leases', ['keys', 'leases']), number(group.leases), ''),
+    figure('Watchers', bound + number(figures.watchers), ''),
+  ];
+}
+
+/** @param {Regions} answer */
+function showRegions(answer) {
+  const { members = [], warnings = [], bytes = 0, pausedUntil } = answer;
+
+  /** @type {[string, Content][]} */
+  const shares = members.map(({ name, leads, has, isDraining }) => [
+    name,
+    `${leads === null ? 'no answer' : `leads ${number(leads)}`}, has ${plural(has, 'region')}`
+      + (isDraining ? ', draining' : ''),
+  ]);
+  return [
+    members.length > 0
+      && facts([['Size', size(bytes)], ...shares, ['Only repairs until', pausedUntil && time(pausedUntil)]]),
     warnings.map(warning => h('p', { class: 'error' }, `Warning: ${warning}.`)),
     pagedTable(answer, {
       label: 'regions',
       columns: [
-        ['Region', one => one.name], ['Keys', one => one.keys, 'wide'], ['Size', one => bytes(one.bytes)],
-        ['Leader', one => one.leader], ['Members', one => [one.voters,
-          more(one.learners && `learners: ${one.learners}`)]],
-        ['Requests/s', one => one.rate === null ? '–' : number(one.rate)], ['Change', one => one.change || '–'],
+        ['Region', one => one.name],
+        ['Keys', one => one.keys, 'wide'],
+        ['Size', one => known(one.bytes, size)],
+        ['Leader', one => one.leader ?? badge('unknown', 'warn')],
+        ['Members', one => [one.voters, more(one.learners && `learners: ${one.learners}`)]],
+        ['Requests/s', one => one.rate === null || one.leader === null ? '–' : number(one.rate)],
+        ['Change', one => one.change || '–'],
       ],
       keyOf: one => one.name,
       ifEmpty: 'Regions appear here when an application uses the key-value store or the message queue.',
@@ -122,6 +107,7 @@ function showRegions(answer) {
   ];
 }
 
+/** @param {NonNullable<Regions['decisions']>} decisions */
 const decisionTable = decisions => table([
   ['Time', one => time(one.time)],
   ['Region', one => one.region],

@@ -1,86 +1,133 @@
 // Creates elements, and updates the page in place. All text from the cluster is set as text, never as HTML.
 
-const svgNames = new Set(['svg', 'polyline', 'polygon', 'rect', 'title']);
+import { visible } from './text.js';
 
-export const find = id => document.getElementById(id);
+/** @typedef {Record<string, string | number | boolean | null | undefined | ((event: Event) => void)>} Attributes */
 
-// Any client can write a text, so it must not change the direction of the texts around it.
-const clean = text => `${text}`.replace(/[\p{Bidi_Control}\p{Cs}]/gu, '\ufffd').replace(/[^\P{Cc}\n\t]/gu, ' ');
+const svgNames = new Set(['svg', 'polyline', 'polygon']);
 
-// Nested lists are flattened, and null, undefined and false are left out.
-const nodesOf = children => children.flat(Infinity).filter(one => one !== null && one !== undefined && one !== false)
-  .map(one => one instanceof Node ? one : document.createTextNode(clean(one)));
+/** @type {WeakMap<Element, Record<string, Function>>} */
+const handlers = new WeakMap();
 
-// Creates an element. Attributes that begin with "on" are handlers, and those that are null or false are left out.
+/** @param {string} id */
+export const find = id => /** @type {HTMLElement} */ (document.getElementById(id));
+
+/**
+ * Flattens nested lists, and leaves out null, undefined and false.
+ * @param {Content} content
+ * @returns {Node[]}
+ */
+function nodesOf(content) {
+  if (Array.isArray(content)) {
+    return content.flatMap(nodesOf);
+  }
+
+  if (content === null || content === undefined || content === false) {
+    return [];
+  }
+
+  return [content instanceof Node ? content : document.createTextNode(visible(`${content}`))];
+}
+
+/**
+ * Creates an element. Attributes that begin with "on" are handlers, and those that are null or false are left out.
+ * @template {keyof HTMLElementTagNameMap | 'svg' | 'polyline' | 'polygon'} Name
+ * @param {Name} name
+ * @param {Attributes} attributes
+ * @param {Content[]} children
+ * @returns {Name extends keyof HTMLElementTagNameMap ? HTMLElementTagNameMap[Name] : SVGElement}
+ */
 export function h(name, attributes = {}, ...children) {
   const created = svgNames.has(name)
     ? document.createElementNS('http://www.w3.org/2000/svg', name)
     : document.createElement(name);
-  created.handlers = {};
+
+  /** @type {Record<string, Function>} */
+  const own = {};
   for (const [key, value] of Object.entries(attributes)) {
-    if (key.startsWith('on')) {
-      created[key] = value;
-      created.handlers[key] = value;
+    if (typeof value === 'function') {
+      own[key] = value;
     } else if (value !== null && value !== undefined && value !== false) {
-      created.setAttribute(key, value === true ? '' : value);
+      created.setAttribute(key, value === true ? '' : `${value}`);
     }
   }
 
-  created.append(...nodesOf(children));
-  return created;
+  handlers.set(created, own);
+  Object.assign(created, own).append(...nodesOf(children));
+  return /** @type {any} */ (created);
 }
 
-const keyOf = node => `${node.nodeName} ${node.dataset?.key ?? ''}`;
+/** @param {Node} node */
+const keyOf = node => `${node.nodeName} ${node instanceof Element ? node.getAttribute('data-key') : ''}`;
 
-// Gives an element new children. Nodes of the same kind and data-key stay, and with them the focus, a selection, and
-// what the user has typed.
+/**
+ * Gives an element new children. Nodes of the same kind and data-key stay, and with them the focus, a selection, and
+ * what the user has typed. An element with data-own also keeps its content, which it changes itself.
+ * @param {Element} parent
+ * @param {Content[]} children
+ */
 export function update(parent, ...children) {
   const wanted = nodesOf(children);
   const unused = Map.groupBy([...parent.childNodes], keyOf);
   const kept = wanted.map(node => unused.get(keyOf(node))?.shift());
   [...unused.values()].flat().forEach(node => node.remove());
-  wanted.forEach((node, at) => {
+  for (const [at, node] of wanted.entries()) {
     const shown = kept[at] ?? node;
     if (parent.childNodes[at] !== shown) {
       parent.insertBefore(shown, parent.childNodes[at] ?? null);
     }
 
-    if (kept[at]) {
-      copy(node, shown);
-    }
-  });
-}
-
-function copy(source, target) {
-  if (source.nodeType === Node.TEXT_NODE) {
-    if (target.data !== source.data) {
-      target.data = source.data;
-    }
-
-    return;
-  }
-
-  // A field gets a new value only if the view has changed it, for example after the Back button.
-  const hasNewValue = source.matches('input, select') && source.dataset.value !== target.dataset.value;
-  const { value } = source;
-  for (const name of new Set([...source.getAttributeNames(), ...target.getAttributeNames()])) {
-    if (name === 'open') {
+    if (shown === node) {
       continue;
     }
 
-    if (!source.hasAttribute(name)) {
+    if (node instanceof Element && shown instanceof Element) {
+      copy(node, shown);
+    } else if (shown.nodeValue !== node.nodeValue) {
+      shown.nodeValue = node.nodeValue;
+    }
+  }
+}
+
+/**
+ * @param {Element} source
+ * @param {Element} target
+ */
+function copy(source, target) {
+  if (target.hasAttribute('data-own')) {
+    return;
+  }
+
+  // The user opens and closes details.
+  const names = new Set([...source.getAttributeNames(), ...target.getAttributeNames()]).difference(new Set(['open']));
+  for (const name of names) {
+    const value = source.getAttribute(name);
+    if (value === null) {
       target.removeAttribute(name);
-    } else if (target.getAttribute(name) !== source.getAttribute(name)) {
-      target.setAttribute(name, source.getAttribute(name));
+    } else if (target.getAttribute(name) !== value) {
+      target.setAttribute(name, value);
     }
   }
 
-  Object.keys({ ...target.handlers, ...source.handlers }).forEach(name => {
-    target[name] = source.handlers[name] ?? null;
-  });
-  target.handlers = source.handlers;
-  update(target, ...source.childNodes);
-  if (hasNewValue && target !== document.activeElement) {
-    target.value = value;
-  }
+  const next = handlers.get(source) ?? {};
+  Object.assign(target, Object.fromEntries(Object.keys(handlers.get(target) ?? {}).map(name => [name, null])), next);
+  handlers.set(target, next);
+  update(target, [...source.childNodes]);
 }
+
+/**
+ * Returns the fields of a form.
+ * @param {HTMLFormElement} form
+ */
+export const valuesOf = form => Object.fromEntries([...new FormData(form)].map(([name, value]) => [name, `${value}`]));
+
+/**
+ * Returns the handler for the submission of a form.
+ * @param {(values: Record<string, string>, form: HTMLFormElement) => void} submit
+ * @returns {(event: Event) => void}
+ */
+export const onSubmit = submit => event => {
+  event.preventDefault();
+  const form = /** @type {HTMLFormElement} */ (event.target);
+  submit(valuesOf(form), form);
+};

@@ -1,133 +1,171 @@
-// Shows etcd keys, the keys of the key-value store, and leases.
+// Shows etcd keys, the keys of the key-value store, leases, and the keys that the user may read.
 
-import { addressOf, addressWith } from './address.js';
-import { endOf, formatHex, fromBase64, keyOf, nameOf, textOf, toBase64 } from './bytes.js';
+import { addressOf } from './address.js';
+import { endOf, fromBase64, keyOf, nameOf } from './bytes.js';
+import { call, readState } from './connection.js';
 import { h } from './elements.js';
-import { call, findLeader, isWell, page } from './members.js';
-import {
-  code, empty, facts, field, filters, heading, json, link, note, panel, section, table, tabs, time,
-} from './parts.js';
-import { bytes, counted, hexId, number, plural, seconds } from './text.js';
+import { pagedTable, pageFields, pager } from './pager.js';
+import { code, empty, facts, field, filters, heading, link, note, panel, section, table, tabs, time } from './parts.js';
+import { ask } from './requests.js';
+import { session } from './session.js';
+import { readings } from './state.js';
+import { counted, hexId, number, seconds } from './text.js';
+import { viewer } from './viewer.js';
 
-const rowsMax = 50;
-const shownBytesMax = 64 * 1024;
+/** @import { View } from './view.js' */
+
+/** @typedef {{ keys: StoredKey[], next?: string, count?: string }} KeyPage */
+
+/**
+ * @typedef {object} Kind
+ * @property {string} title
+ * @property {() => Content} ifEmpty
+ * @property {(start: Uint8Array, end: Uint8Array) => Promise<KeyPage>} list
+ * @property {(key: string) => Promise<StoredKey | undefined>} read
+ */
+
+const keysMax = 50;
+const leasesMax = 20;
 const leaseKeysMax = 10;
 
-// Without a leader, only the data of one member can be read.
-const readRange = request => call('kv/range', { ...request, serializable: page.isRead && findLeader() === null });
-
 // A request would create the key-value store.
-const hasStore = () => [...page.members.values()].some(member => isWell(member) && member.now.regions > 0);
+async function hasStore() {
+  const { cluster } = readings();
+  return cluster.value?.hasRegions || (await readState([])).hasRegions;
+}
 
-// Each kind returns a page of keys with the first key of the next page, and one key with its value.
-const kinds = {
-  etcd: {
+/** @param {Uint8Array} key In etcd's API, one zero byte stands for no limit. */
+const limitOf = key => (key.length > 0 ? key : Uint8Array.of(0)).toBase64();
+
+/** @type {Map<string, Kind>} */
+const kinds = new Map([
+  ['etcd', {
     title: 'etcd keys',
-    ifEmpty: 'Keys appear here when a client of etcd\'s API writes them.',
-    async list(prefix, from) {
-      const { kvs = [], count = 0 } = await readRange({
-        key: toBase64(from.length > 0 ? from : [0]), range_end: toBase64(endOf(prefix)), limit: rowsMax + 1,
-        keys_only: true,
-      });
-      const keys = kvs.map(one => ({ ...one, revision: one.mod_revision }));
-      return { keys: keys.slice(0, rowsMax), next: keys[rowsMax]?.key, count: Number(count) };
+    ifEmpty: () => 'Keys appear here when a client of etcd\'s API writes them.',
+    async list(start, end) {
+      const { kvs = [], count } = await call(
+        'kv/range', { key: limitOf(start), range_end: limitOf(end), limit: keysMax + 1, keys_only: true });
+      return { keys: kvs.slice(0, keysMax), next: kvs.at(keysMax)?.key, count };
     },
-    async read(key) {
-      const [found] = (await readRange({ key })).kvs ?? [];
-      return found && { ...found, revision: found.mod_revision };
-    },
-  },
-  store: {
+    read: async key => (await call('kv/range', { key })).kvs?.[0],
+  }],
+  ['store', {
     title: 'Key-value store',
-    ifEmpty: ['Keys appear here when an application writes them with the package ', code('Sampan.Client'), '.'],
-    async list(prefix, from) {
-      const end = endOf(prefix);
-      const { found = [], next } = hasStore() ? await call('page/kv/scan', {
-        start: toBase64(from), end: end.length === 1 && end[0] === 0 ? '' : toBase64(end), limit: rowsMax,
-        keys_only: true,
-      }) : {};
+    ifEmpty: () => ['Keys appear here when an application writes them with the package ', code('Sampan.Client'), '.'],
+    async list(start, end) {
+      const request = { start: start.toBase64(), end: end.toBase64(), limit: keysMax, keys_only: true };
+      const { found = [], next } = await hasStore() ? await call('page/kv/scan', request) : {};
       return { keys: found, next };
     },
-    read: async key => hasStore() ? (await call('page/kv/get', { key })).found : null,
-  },
-};
+    read: async key => await hasStore() ? (await call('page/kv/get', { key })).found : undefined,
+  }],
+]);
 
-const keyLink = (kind, key) => link(code(nameOf(fromBase64(key))), ['keys', kind, nameOf(fromBase64(key))]);
+/** @param {string} key */
+const textOf = key => nameOf(fromBase64(key));
 
-export async function showKeys([name = 'etcd', key], query) {
-  if (key && kinds[name]) {
-    return showKey(name, key, query);
+/** @type {(kind: string, key: string) => HTMLElement} */
+const keyLink = (kind, key) => link(code(textOf(key)), ['keys', kind, textOf(key)]);
+
+/** @param {View} view */
+export async function showKeys(view) {
+  const [path = 'etcd', key] = view.parts;
+  const kind = kinds.get(path);
+  if (kind && key) {
+    return showKey(path, kind, key);
   }
 
-  const all = [...Object.entries(kinds), ['leases', { title: 'Leases' }]];
-  const current = kinds[name]?.title ?? 'Leases';
+  const titles = new Map([...kinds].map(([name, { title }]) => [name, title])).set('leases', 'Leases');
+  if (session.user) {
+    titles.set('readable', 'What you may read');
+  }
+
+  const current = titles.get(path) ?? 'Leases';
   return [
     heading('Keys'),
-    tabs('Kinds of keys', all.map(([path, { title }]) => [title, addressOf(['keys', path])]), current),
-    panel(current, kinds[name] ? await showList(name, query) : await showLeases(query)),
+    tabs('Kinds of keys', [...titles].map(([name, title]) => [title, addressOf(['keys', name])]), current),
+    panel(current, await showTab(view, path)),
   ];
 }
 
-async function showList(name, { prefix = '', from }) {
-  const search = filters('keys', field('Keys that begin with', 'prefix', prefix, { class: 'code' }), ['from']);
-  try {
-    const { keys, next, count } = await kinds[name].list(keyOf(prefix), keyOf(from ?? prefix));
-    return [
-      search,
-      keys.length === 0 ? empty(prefix ? 'No key begins with that.' : kinds[name].ifEmpty) : table([
-        ['Key', one => keyLink(name, one.key)],
-        ['Revision', one => counted(one.revision), 'end'],
-      ], keys, one => one.key),
-      count > 0 && note(`${plural(count, 'key')}${from ? ' from here on' : ''}.`,
-        page.isRead && !findLeader() && ' There is no leader, so these can be old.'),
-      (from || next) && h('nav', { class: 'pages', 'aria-label': 'Pages of keys' },
-        from && h('a', { href: addressWith({ from: '' }), 'data-key': 'first' }, 'First'),
-        next && h('a', { href: addressWith({ from: nameOf(fromBase64(next)) }), 'data-key': 'next' }, 'Next')),
-    ];
-  } catch (error) {
-    if (!error.isDenied) {
-      throw error;
-    }
-
-    return [search, h('p', { class: 'empty still' }, `Type a prefix that the user ${page.user} may read.`)];
+/** @type {(view: View, path: string) => Promise<Content>} */
+async function showTab(view, path) {
+  const kind = kinds.get(path);
+  if (!kind) {
+    return path === 'readable' ? showReadable() : showLeases();
   }
+
+  const { prefix = '' } = view.query;
+  const search = filters('keys', field('Keys that begin with', 'prefix', prefix, { class: 'code' }));
+  const list = await view.unlessDenied('keys', () => showList(path, kind, prefix));
+  return [
+    search,
+    list ?? [note(`The user ${session.user} may not read all keys with this prefix.`), await showReadable('may')],
+  ];
 }
 
-async function showKey(name, key, { format }) {
-  const found = await kinds[name].read(toBase64(keyOf(key)));
-  const title = heading(key, { parents: [link(kinds[name].title, ['keys', name])] });
+/** @type {(path: string, kind: Kind, prefix: string) => Promise<Content>} */
+async function showList(path, kind, prefix) {
+  const { page } = pageFields();
+  const { keys, next, count } = await kind.list(keyOf(page ?? prefix), endOf(keyOf(prefix)));
+  return [
+    keys.length === 0 ? empty(prefix ? 'No key begins with that.' : kind.ifEmpty()) : table([
+      ['Key', one => keyLink(path, one.key)],
+      ['Revision', one => counted(one.mod_revision ?? one.revision), 'end'],
+    ], keys, one => one.key),
+    count && note(`${counted(count)} ${count === '1' ? 'key' : 'keys'}${page ? ' from here on' : ''}.`),
+    pager({ rows: keys, next: next && textOf(next) }, 'keys'),
+  ];
+}
+
+/** @type {(path: string, kind: Kind, name: string) => Promise<Content>} */
+async function showKey(path, kind, name) {
+  const found = await kind.read(keyOf(name).toBase64());
+  const title = heading(name, { parents: [link(kind.title, ['keys', path])] });
   if (!found) {
     return [title, panel('Value', empty('This key does not exist.'))];
   }
 
-  const value = fromBase64(found.value);
-  const text = textOf(value);
-  const shown = text === null ? 'Hex' : format ?? 'Text';
-  const formats = text === null ? ['Hex'] : ['Text', 'Hex'];
   return [
     title,
     section('Details', facts([
-      ['Size', bytes(value.length)], ['Revision', counted(found.revision)],
+      ['Revision', counted(found.mod_revision ?? found.revision)],
       ['Created at revision', found.create_revision && counted(found.create_revision)],
-      ['Writes', found.version && counted(found.version)], ['Lease', found.lease && code(hexId(found.lease))],
+      ['Writes', found.version && counted(found.version)],
+      ['Lease', found.lease && code(hexId(found.lease))],
       ['Expires', found.expires_at_ms && time(Number(found.expires_at_ms))],
     ])),
-    section('Value',
-      tabs('Formats', formats.map(one => [one, addressWith({ format: one })]), shown),
-      json(shown === 'Hex' ? formatHex(value.subarray(0, shownBytesMax)) : text.slice(0, shownBytesMax), 'The value'),
-      value.length > shownBytesMax && note(`Only the first ${bytes(shownBytesMax)} are shown.`)),
+    section('Value', viewer({ base64: found.value ?? '', size: fromBase64(found.value).length }, 'Value')),
   ];
 }
 
-async function showLeases({ skip = 0 }) {
+async function showReadable(prefix = '') {
+  return pagedTable(await ask('user/ranges', pageFields(prefix)), {
+    label: 'permissions',
+    prefix,
+    columns: [['You may read', ({ start, end, kind }) => {
+      if (kind === 'prefix') {
+        return ['keys that begin with ', link(code(textOf(start)), ['keys', 'etcd'], { prefix: textOf(start) })];
+      }
+
+      return kind === 'key'
+        ? ['the key ', keyLink('etcd', start)]
+        : ['keys from ', code(textOf(start)), end ? [' up to ', code(textOf(end))] : ' on'];
+    }]],
+    keyOf: one => one.start,
+    ifEmpty: 'None of your roles has a permission to read keys. Only the role root needs none.',
+  });
+}
+
+async function showLeases() {
   const { leases: all = [] } = await call('lease/leases', {});
-  const first = Number(skip) || 0;
-  const leases = await Promise.all(all.map(lease => lease.ID).sort().slice(first, first + rowsMax)
-    .map(ID => call('lease/timetolive', { ID, keys: true })));
   if (all.length === 0) {
     return empty('Leases appear here while clients of etcd\'s API have keys that expire.');
   }
 
+  const skipped = Math.max(0, Math.min(Number(pageFields().page) || 0, all.length - 1));
+  const ids = all.map(lease => lease.ID).sort().slice(skipped, skipped + leasesMax);
+  const rows = await Promise.all(ids.map(ID => call('lease/timetolive', { ID, keys: true })));
   return [
     table([
       ['Lease', one => code(hexId(one.ID))],
@@ -135,9 +173,15 @@ async function showLeases({ skip = 0 }) {
       ['Time to live', one => seconds(Number(one.grantedTTL ?? 0))],
       ['Keys', ({ keys = [] }) => [
         keys.slice(0, leaseKeysMax).map(key => h('p', {}, keyLink('etcd', key))),
-        keys.length > leaseKeysMax && `and ${number(keys.length - leaseKeysMax)} more`], 'wide'],
-    ], leases, one => one.ID),
-    h('nav', { class: 'pages still', 'aria-label': 'Pages of leases' }, `${plural(all.length, 'lease')}`,
-      first + rowsMax < all.length && link('Next', ['keys', 'leases'], { skip: first + rowsMax })),
+        keys.length > leaseKeysMax && `and ${number(keys.length - leaseKeysMax)} more`,
+      ], 'wide'],
+    ], rows, one => one.ID),
+    pager({
+      rows,
+      first: skipped + 1,
+      total: all.length,
+      previous: `${Math.max(0, skipped - leasesMax)}`,
+      next: skipped + leasesMax < all.length ? `${skipped + leasesMax}` : null,
+    }, 'leases'),
   ];
 }

@@ -1,176 +1,189 @@
-// Shows topics, their messages and consumer groups. It retries and deletes dead letters, and resets groups.
+// Shows topics and their messages. It retries and deletes dead letters.
 
 import { addressOf } from './address.js';
+import { confirm } from './dialog.js';
 import { h } from './elements.js';
-import { call, page } from './members.js';
+import { explain, isRefusal } from './errors.js';
+import { groupTable, onlyPermitted, showGroup, topicLink } from './groups.js';
+import { pagedTable, pageFields, pager } from './pager.js';
 import {
-  badge, banner, button, buttons, code, empty, facts, field, filters, heading, json, link, note, pagedTable, pageFields,
-  panel, section, table, tabs, time,
+  badge, banner, button, buttons, code, empty, facts, field, filters, heading, known, link, note, panel, section, table,
+  tabs, time,
 } from './parts.js';
-import { ask, confirm } from './requests.js';
-import { bytes, counted, number, plural, seconds } from './text.js';
+import { ask } from './requests.js';
+import { counted, number, plural, size } from './text.js';
+import { clock, dateAndClock, withZone } from './times.js';
+import { inlineViewer, viewer } from './viewer.js';
 
-const shownMin = 20;
+/** @import { View } from './view.js' */
+
 const searchRequestsMax = 5;
-const errorHeader = 'sampan-error';
 
-const askQueue = (method, request) => call(`page/queue/${method}`, request);
-const known = (value, format) => value === null ? 'unknown' : format(value);
-const onlyPermitted = () => page.user ? ` The list has only those that the user ${page.user} may see.` : '';
-const topicLink = name => link(name, ['messages', 'topics', name]);
-const parentsOf = (...rest) => [link('Messages', ['messages']), ...rest];
-
-export function showMessages([kind, name, topic], query) {
+/** @param {View} view */
+export function showMessages(view) {
+  const [kind, name, topic] = view.parts;
   if (kind === 'topics' && name) {
-    return showTopic(name, query);
+    return showTopic(view, name);
   }
 
   return kind === 'groups' && topic ? showGroup(name, topic) : showLists(kind === 'groups');
 }
 
+/** @param {boolean} isOfGroups */
 async function showLists(isOfGroups) {
-  const answer = await ask(isOfGroups ? 'groups/list' : 'topics/list', pageFields());
-  const all = [['Topics', addressOf(['messages'])], ['Consumer groups', addressOf(['messages', 'groups'])]];
   return [
     heading('Messages'),
-    tabs('Lists', all, all[isOfGroups ? 1 : 0][0]),
-    panel('List', isOfGroups ? groupTable(answer, '') : pagedTable(answer, {
-      label: 'topics',
-      columns: [
-        ['Topic', one => [topicLink(one.name), ' ', one.isDead && one.messages > 0 && badge('dead letters', 'bad')]],
-        ['Partitions', one => number(one.partitions), 'end'],
-        ['Messages', one => known(one.messages, number), 'end'],
-        ['Size', one => known(one.bytes, bytes), 'end'],
-      ],
-      keyOf: one => one.name,
-      ifEmpty: ['Topics appear here when an application uses ', code('Sampan.Messages'), ' or a Kafka client.',
-        onlyPermitted()],
-    })),
+    tabs('Lists', [['Topics', addressOf(['messages'])], ['Consumer groups', addressOf(['messages', 'groups'])]],
+      isOfGroups ? 'Consumer groups' : 'Topics'),
+    panel('List', isOfGroups ? groupTable(await ask('groups/list', pageFields())) : await showTopics()),
   ];
 }
 
-const groupTable = (answer, prefix) => pagedTable(answer, {
-  label: 'groups',
-  prefix,
+const showTopics = async () => pagedTable(await ask('topics/list', pageFields()), {
+  label: 'topics',
   columns: [
-    ['Consumer group', one => link(one.name, ['messages', 'groups', one.name, one.topic])],
-    ['Topic', one => topicLink(one.topic)],
-    ['Consumers', one => number(one.members), 'end'],
-    ['Lag', one => known(one.lag, number), 'end'],
+    ['Topic', one => [topicLink(one.name), ' ', one.isDead && Boolean(one.messages) && badge('dead letters', 'bad')]],
+    ['Partitions', one => number(one.partitions), 'end'],
+    ['Messages', one => known(one.messages, number), 'end'],
+    ['Size', one => known(one.bytes, size), 'end'],
   ],
-  keyOf: one => `${one.name} ${one.topic}`,
-  ifEmpty: ['Consumer groups appear here when a handler of ', code('Sampan.Messages'), ' or a Kafka client reads.',
-    onlyPermitted()],
+  keyOf: one => one.name,
+  ifEmpty: [
+    'Topics appear here when an application uses ', code('Sampan.Messages'), ' or a Kafka client.', onlyPermitted(),
+  ],
 });
 
-// Each request searches for a short time. The user continues a longer search.
-async function search(conditions, start) {
-  const messages = [];
-  let from = start;
-  for (let sent = 0; sent < searchRequestsMax; sent++) {
-    const answer = await askQueue('Find', { ...conditions, from });
-    messages.push(...answer.messages ?? []);
-    from = answer.next;
-    if (!from || messages.length >= shownMin) {
-      return { messages, next: from, unread: answer.unread };
-    }
+/**
+ * Each request searches for a short time. The user continues a longer search.
+ * @type {(topic: string, query: Query) => Promise<Views['messages/list']>}
+ */
+async function search(topic, { key, id, since = '', partition, page }) {
+  const conditions = { topic, key, id, since: withZone(since), partition };
+  let found = await ask('messages/list', { ...conditions, page });
+  for (let sent = 1; sent < searchRequestsMax && found.rows.length === 0 && found.next; sent++) {
+    found = await ask('messages/list', { ...conditions, page: found.next });
   }
 
-  return { messages, next: from };
+  return found;
 }
 
-async function showTopic(topic, { key = '', id = '', since = '', partition, offset }) {
-  const [{ rows: [summary] }, groups] = await Promise.all(
-    [ask('topics/list', { topic }), ask('groups/list', { ...pageFields('group'), topic })]);
-  if (!summary) {
-    throw new Error(`There is no topic ${topic} that you may see.`);
+/** @type {(view: View, name: string) => Promise<Content>} */
+async function showTopic(view, name) {
+  const [{ rows: [topic] }, groups] = await Promise.all([
+    ask('topics/list', { topic: name }),
+    ask('groups/list', { ...pageFields('group'), topic: name }),
+  ]);
+  if (!topic) {
+    return [heading(name), empty('There is no such topic that you may see.')];
   }
 
-  // Dead letters are handled in their order.
-  const newest = !summary.isDead && !key && !id && !since && !offset;
-  const found = await search({ topic, key, id, since, newest }, offset && { partition, offset });
-  const next = found.next && { key, id, since, partition: found.next.partition, offset: found.next.offset ?? '0' };
-  const size = `${known(summary.messages, count => plural(count, 'message'))}, ${known(summary.bytes, bytes)}, `
-    + plural(summary.partitions, 'partition');
+  const { key, id, since, partition } = view.query;
+  const summary = [
+    known(topic.messages, count => plural(count, 'message')),
+    known(topic.bytes, size),
+    plural(topic.partitions, 'partition'),
+  ];
   return [
-    heading(topic, { parents: parentsOf(), beside: note(size) }),
-    groups.total > 0 && section('Consumer groups', groupTable(groups, 'group')),
-    section(summary.isDead ? 'Dead letters' : 'Messages',
+    heading(name, { parents: [link('Messages', ['messages'])], beside: note(summary.join(', ')) }),
+    Boolean(groups.total || view.query.groupq) && section('Consumer groups', groupTable(groups, 'group')),
+    section(topic.isDead ? 'Dead letters' : 'Messages', !topic.mayRead ? empty('You may not read these messages.') : [
       filters('messages', [
-        field('Key', 'key', key), field('ID', 'id', id),
-        field('Since', 'since', since, { placeholder: '2h or 2030-01-31' }),
-      ], ['partition', 'offset']),
-      newest && note('The newest messages come first. ',
-        found.unread > 0 && `${plural(found.unread, 'further partition')} can have newer ones. `,
-        button('Refresh', () => dispatchEvent(new Event('changed')))),
-      h('ol', { class: summary.isDead && !key && !id ? 'messages' : 'messages still' },
-        found.messages.map(message => showMessage(message, summary))),
-      found.messages.length === 0 && empty(next ? 'No message so far matches.' : 'There are no such messages.'),
-      next && h('nav', { class: 'pages', 'aria-label': 'Pages of messages' },
-        link('Next', ['messages', 'topics', topic], next))),
+        field('Key', 'key', key),
+        field('ID', 'id', id),
+        field('Since', 'since', since, { placeholder: `2h or ${dateAndClock(Date.now()).split(' ')[0]} 09:00` }),
+        topic.partitions > 1 && field('Partition', 'partition', partition, { inputmode: 'numeric', size: 6 }),
+      ]),
+      await showPage(view, topic),
+    ]),
   ];
 }
 
-// JSON omits the fields that are 0 or empty.
-function showMessage({ id, partition = 0, offset, time: sent, key, value = '', headers = [] }, topic) {
-  const error = topic.isDead && headers.findLast(header => header.name === errorHeader);
+/** @type {(view: View, topic: Topic) => Promise<Content>} */
+async function showPage(view, topic) {
+  // Dead letters move when a colleague removes one, which also changes the size. Other lists stay while they are read.
+  const version = topic.isDead ? `${topic.messages} ${topic.bytes}` : '';
+  let kept;
+  try {
+    kept = await view.keep('messages', () => search(topic.name, view.query), version);
+  } catch (error) {
+    if (isRefusal(error)) {
+      throw error;
+    }
+
+    // The filter must stay, so that the user can correct it.
+    return h('p', { class: 'error' }, explain(error));
+  }
+
+  const { value: found, readAt } = kept;
+  return [
+    note(
+      `The ${found.isNewestFirst ? 'newest' : 'oldest'} messages of each partition come first. `,
+      `This list is from ${clock(readAt)}. `,
+      found.unread ? `It omits ${plural(found.unread, 'partition')}, which you can enter above. ` : '',
+      button('Refresh', () => dispatchEvent(new Event('changed')))),
+    h('ol', { class: 'messages' }, found.rows.map(message => showMessage(message, topic))),
+    found.rows.length === 0 && empty(found.next ? 'No message so far matches.' : 'There are no such messages.'),
+    pager(found, 'messages'),
+  ];
+}
+
+/** @type {(message: Message, topic: Topic) => Content} */
+function showMessage(message, topic) {
+  const { id, partition, offset } = message;
+  const position = `partition ${partition}, offset ${counted(offset)}`;
+  if (message.damage !== null) {
+    return h('li', {}, banner('bad', `The messages up to ${position} cannot be read.`, message.damage));
+  }
+
+  /** @type {(text: string, isRetried: boolean) => HTMLElement} */
+  const removeButton = (text, isRetried) => button(text, () => remove(message, topic, isRetried),
+    { label: `${text} ${id} at ${partition}/${offset}`, kind: isRetried ? 'primary' : undefined });
   return h('li', { 'data-key': `${partition}/${offset}` },
+    showContent(message, topic),
+    message.headerCount > 0 && h('details', {}, h('summary', {}, plural(message.headerCount, 'header')),
+      showHeaders(message, topic)),
+    buttons(topic.mayRetry && removeButton('Retry', true), topic.mayDelete && removeButton('Delete', false)));
+}
+
+/** @type {(message: Message, topic: Topic, part: string, header?: number) => (from: number) => Promise<string>} */
+const partReader = ({ id, partition, offset }, topic, part, header) => async from =>
+  (await ask('messages/read', { topic: topic.name, id, partition, offset, part, header, from })).base64;
+
+/** @type {(message: Message, topic: Topic) => Content} */
+function showContent(message, topic) {
+  const { id, partition, offset, key, value, error } = message;
+  const place = `at offset ${offset} of partition ${partition}`;
+  return [
     facts([
-      ['ID', id && link(id, ['messages', 'topics', topic.name], { id })],
-      ['Key', key && code(key)],
-      ['Time', sent && time(Number(sent))],
+      ['ID', link(id, ['messages', 'topics', topic.name], { id })],
+      ['Key', inlineViewer(key, `Key ${place}`, partReader(message, topic, 'key'))],
+      ['Time', message.time && time(message.time)],
       ['Position', `partition ${partition}, offset ${counted(offset)}`],
     ]),
-    error && banner('bad', 'The handler has failed.', error.value),
-    json(value, `Value at offset ${offset ?? 0} of partition ${partition}`),
-    headers.length > 0 && h('details', {}, h('summary', {}, plural(headers.length, 'header')),
-      facts(headers.map(header => [header.name ?? '', code(header.value ?? '')]))),
-    topic.isDead && id && buttons(
-      button('Retry', () => removeLetter(topic.name, { id, partition, offset }, true),
-        { label: `Retry ${id}`, kind: 'primary' }),
-      button('Delete', () => removeLetter(topic.name, { id, partition, offset }, false), { label: `Delete ${id}` })));
-}
-
-const removeLetter = (topic, { id, partition, offset }, retry) => confirm({
-  title: `${retry ? 'Retry' : 'Delete'} the dead letter ${id}?`,
-  text: retry ? 'Its consumer group gets the message again.' : 'The message is never handled. That cannot be undone.',
-  verb: retry ? 'Retry' : 'Delete',
-  isDangerous: !retry,
-  run: async () => {
-    await askQueue('Remove', { topic, id, partition, offset, retry });
-    return `${retry ? 'Retried' : 'Deleted'} ${id}.`;
-  },
-});
-
-function describeAge({ lag = 0, age = 0 }) {
-  if (age >= 0) {
-    return seconds(age / 1000);
-  }
-
-  return lag > 0 ? 'unknown' : '–';
-}
-
-async function showGroup(group, topic) {
-  const { partitions = [], count } = await askQueue('Describe', { group, topic });
-  const reset = () => confirm({
-    title: `Reset ${group} in ${topic}?`,
-    text: 'The group repeats or skips messages. Stop its consumers first.',
-    fields: field('Continue at', 'to', '', { placeholder: '2h, 2030-01-31T09:00Z, earliest or latest',
-      required: true }),
-    verb: 'Reset',
-    isDangerous: true,
-    run: async ({ to }) => {
-      await askQueue('Reset', { group, topic, to });
-      return `${group} continues at ${to} in ${topic}.`;
-    },
-  });
-  return [
-    heading(group, { parents: parentsOf(topicLink(topic)), actions: button('Reset', reset) }),
-    section('Partitions',
-      table([
-        ['Partition', one => one.number ?? 0], ['Consumer', one => one.consumer],
-        ['Lag', one => counted(one.lag), 'end'], ['Oldest waiting message', describeAge, 'end'],
-      ], partitions, one => one.number ?? 0),
-      count > partitions.length && note(`These ${partitions.length} of ${number(count)} have the highest lag.`)),
+    topic.isDead && error !== null && banner('bad', 'The handler has failed.', error),
+    viewer(value, `Value ${place}`, partReader(message, topic, 'value')),
   ];
+}
+
+/** @type {(message: Message, topic: Topic) => Content} */
+const showHeaders = (message, topic) => [
+  message.headerCount > message.headers.length && note(`These are the last ${message.headers.length}.`),
+  table([
+    ['Name', one => inlineViewer(one.name, 'Header name', partReader(message, topic, 'header-name', one.number))],
+    ['Value', one => inlineViewer(one.value, 'Header', partReader(message, topic, 'header-value', one.number)), 'wide'],
+  ], message.headers, one => one.number),
+];
+
+/** @type {(message: Message, topic: Topic, isRetried: boolean) => void} */
+function remove(message, topic, isRetried) {
+  const { id, partition, offset } = message;
+  const verb = isRetried ? 'Retry' : 'Delete';
+  confirm({
+    title: `${verb} this dead letter of ${topic.name}?`,
+    text: isRetried ? 'Its consumer group gets the message again.' : 'It is never handled. That cannot be undone.',
+    details: showContent(message, topic),
+    verb,
+    isDangerous: !isRetried,
+    hasRoot: false,
+  }, isRetried ? 'messages/retry' : 'messages/delete', { topic: topic.name, id, partition, offset });
 }

@@ -1,52 +1,95 @@
 // The parts of which views consist.
 
-import { addressOf, addressWith, readAddress } from './address.js';
-import { h } from './elements.js';
-import { formatJson, moment, number } from './text.js';
+import { addressOf, addressWith } from './address.js';
+import { h, onSubmit } from './elements.js';
+import { moment } from './times.js';
 
+/** @type {(text: Content, parts: (string | number)[], query?: Query) => HTMLElement} */
 export const link = (text, parts, query) => h('a', { href: addressOf(parts, query) }, text);
-export const note = (...content) => h('p', { class: 'note' }, ...content);
+
+/** @param {Content[]} content */
+export const note = (...content) => h('p', { class: 'note' }, content);
+
+/** @param {Content} text */
 export const more = text => text ? h('small', {}, text) : null;
+
+/** @param {string} text */
 export const code = text => h('code', {}, text);
-export const empty = (...sentence) => h('p', { class: 'empty' }, ...sentence);
 
-// The level is good, warn, bad, busy or plain. The text says the same as the color.
-export const badge = (text, level) => h('span', { class: `badge ${level ?? 'plain'}` }, text);
+/** @param {Content[]} sentence */
+export const empty = (...sentence) => h('p', { class: 'empty' }, sentence);
 
+/**
+ * The text says the same as the color.
+ * @param {string} text
+ * @param {Level} level
+ */
+export const badge = (text, level = 'plain') => h('span', { class: `badge ${level}` }, text);
+
+/** @param {string | number | null} value */
 export const time = value => value
   ? h('time', { datetime: new Date(value).toISOString(), title: new Date(value).toString() }, moment(value))
   : '–';
 
-// A button in a row has a label that also names the row.
+/**
+ * Shows a figure that the member may be unable to state.
+ * @template T
+ * @param {T | null} value
+ * @param {(value: T) => string} format
+ */
+export const known = (value, format) => value === null ? 'unknown' : format(value);
+
+/**
+ * A button in a row has a label that also names the row.
+ * @param {string} text
+ * @param {() => void} onclick
+ * @param {{ label?: string, kind?: 'primary' }} options
+ */
 export const button = (text, onclick, { label, kind } = {}) =>
-  h('button', { type: 'button', onclick, class: kind, 'aria-label': label, 'data-key': label ? null : text }, text);
+  h('button', { type: 'button', onclick, class: kind, 'aria-label': label, 'data-key': text }, text);
 
-export const buttons = (...all) => h('div', { class: 'buttons' }, ...all);
+/** @param {Content[]} all */
+export const buttons = (...all) => h('div', { class: 'buttons' }, all);
 
+/**
+ * @param {string} title
+ * @param {{ parents?: Content[], beside?: Content, actions?: Content }} options
+ */
 export function heading(title, { parents = [], beside, actions } = {}) {
   return h('div', { class: 'heading', 'data-key': 'heading' },
     parents.length > 0 && h('nav', { 'aria-label': 'Breadcrumb' }, parents.map(parent => [parent, ' / '])),
-    h('h1', { tabindex: -1 }, title), beside, actions && buttons(actions));
+    h('h1', { tabindex: -1 }, title),
+    beside,
+    actions && buttons(actions));
 }
 
-export const section = (title, ...content) =>
-  h('section', { 'data-key': title, 'aria-label': title }, h('h2', {}, title), ...content);
+/** @type {(name: string, ...content: Content[]) => HTMLElement} */
+export const panel = (name, ...content) =>
+  h('section', { 'data-key': name, 'aria-label': name, tabindex: -1 }, content);
 
-export const panel = (name, ...content) => h('section', { 'data-key': name, 'aria-label': name }, ...content);
+/** @type {(title: string, ...content: Content[]) => HTMLElement} */
+export const section = (title, ...content) => panel(title, h('h2', {}, title), content);
 
+/** @type {(level: Level, sentence: Content, ...rest: Content[]) => HTMLElement} */
 export const banner = (level, sentence, ...rest) =>
-  h('div', { class: `banner ${level}`, 'data-key': level }, h('strong', {}, sentence), h('div', {}, ...rest));
+  h('div', { class: `banner ${level}`, 'data-key': level }, h('strong', {}, sentence), h('div', {}, rest));
 
-// Shows pairs of a name and a value, without those that have no value.
-export const facts = pairs => h('dl', { class: 'facts' }, pairs.filter(([, value]) => value || value === 0)
+/**
+ * Shows pairs of a name and a value, without those that have no value.
+ * @param {[string, Content][]} pairs
+ */
+export const facts = pairs => h('dl', { class: 'facts' }, pairs.filter(([, value]) => value)
   .map(([name, value]) => h('div', { 'data-key': name }, h('dt', {}, name), h('dd', {}, value))));
 
-export const json = (text, label) =>
-  h('pre', { tabindex: 0, role: 'group', 'aria-label': label }, formatJson(text) ?? text);
-
-// Each column is a name, a function for the cell of a row, and an optional class. On a telephone, each row is a card,
-// and the roles keep it a table for screen readers.
+/**
+ * On a telephone, each row is a card, and the roles keep it a table for screen readers.
+ * @template Row
+ * @param {Column<Row>[]} columns
+ * @param {Row[]} rows
+ * @param {(row: Row) => string | number} keyOf
+ */
 export function table(columns, rows, keyOf) {
+  /** @type {(row: Row, column: Column<Row>, at: number) => HTMLElement} */
   const cellOf = (row, [name, contentOf, kind], at) => at === 0
     ? h('th', { scope: 'row', role: 'rowheader', class: kind }, contentOf(row))
     : h('td', { role: 'cell', class: kind, 'data-name': name }, contentOf(row));
@@ -57,54 +100,61 @@ export function table(columns, rows, keyOf) {
       columns.map((column, at) => cellOf(row, column, at))))));
 }
 
+/**
+ * Returns the column with the buttons of each row, if the user may change one of the rows.
+ * @template Row
+ * @param {Row[]} rows
+ * @param {(row: Row) => boolean} isAllowed
+ * @param {(row: Row) => Content} buttonsOf
+ * @returns {Column<Row>[]}
+ */
+export const actionColumn = (rows, isAllowed, buttonsOf) =>
+  rows.some(isAllowed) ? [['Actions', row => isAllowed(row) && buttons(buttonsOf(row))]] : [];
+
+/**
+ * @param {string} label
+ * @param {string} name
+ * @param {import('./elements.js').Attributes} attributes
+ */
 export function field(label, name, value = '', attributes = {}) {
   return h('label', {}, label, h('input', {
-    name, value, 'data-value': value, autocomplete: 'off', autocapitalize: 'none', spellcheck: 'false', ...attributes,
+    name, value, autocomplete: 'off', autocapitalize: 'none', spellcheck: 'false', ...attributes,
   }));
 }
 
-export function choice(label, name, value = '', options) {
-  const all = options.includes(value) || value === '' ? options : [...options, value];
-  const onchange = event => event.target.form.requestSubmit();
-  return h('label', {}, label, h('select', { name, 'data-value': value, onchange },
-    ['', ...all].map(one => h('option', { value: one, selected: one === value, 'data-key': one }, one || 'all'))));
+/** @type {(label: string, name: string, isRequired?: boolean) => HTMLElement} */
+export const checkbox = (label, name, isRequired = false) =>
+  h('label', { class: 'check' }, h('input', { type: 'checkbox', name, required: isRequired }), label);
+
+/**
+ * @param {string} label
+ * @param {string} name
+ * @param {string[]} options
+ */
+export function choice(label, name, options, value = '') {
+  /** @param {Event} event */
+  const onchange = event => /** @type {HTMLSelectElement} */ (event.target).form?.requestSubmit();
+  return h('label', {}, label, h('select', { name, onchange }, [...new Set(['', ...options, value])]
+    .map(one => h('option', { value: one, selected: one === value, 'data-key': one }, one || 'all'))));
 }
 
-// A form whose fields become parameters of the address. A new search begins at the first page.
-export function filters(label, fields, resets = ['skip']) {
-  const onsubmit = event => {
-    event.preventDefault();
-    const first = Object.fromEntries(resets.map(name => [name, '']));
-    location.hash = addressWith({ ...Object.fromEntries(new FormData(event.target)), ...first });
-  };
+/**
+ * A form whose fields become parameters of the address. A new search begins at the first page.
+ * @param {string} label
+ * @param {Content} fields
+ */
+export function filters(label, fields, pageParameter = 'page') {
+  const onsubmit = onSubmit(values => {
+    const typed = Object.fromEntries(Object.entries(values).map(([name, value]) => [name, value.trim()]));
+    location.hash = addressWith({ ...typed, [pageParameter]: '' });
+  });
   return h('form', { class: 'fields', role: 'search', 'aria-label': label, onsubmit }, fields, h('button', {}, 'Find'));
 }
 
-// A view can have several lists. Each has its own prefix for the parameters q and skip.
-export function pageFields(prefix = '') {
-  const { query } = readAddress();
-  return { q: query[`${prefix}q`], skip: query[`${prefix}skip`] };
-}
-
-// Shows one page of a list, with a filter. A list without any rows shows the sentence `ifEmpty` instead.
-export function pagedTable(answer, { label, prefix = '', columns, keyOf, ifEmpty }) {
-  const { q = '' } = pageFields(prefix);
-  if (answer.total === 0 && q === '') {
-    return empty(ifEmpty);
-  }
-
-  const { rows, total, skip, size } = answer;
-  const linkTo = (text, first) => h('a', { href: addressWith({ [`${prefix}skip`]: first }), 'data-key': text }, text);
-  return [
-    (total > 10 || q !== '') && filters(label, field(`Filter ${label}`, `${prefix}q`, q), [`${prefix}skip`]),
-    rows.length === 0 ? empty('Nothing matches.') : table(columns, rows, keyOf),
-    (skip > 0 || total > size) && h('nav', { class: 'pages', 'aria-label': `Pages of ${label}` },
-      skip > 0 && linkTo('Previous', Math.max(0, skip - size)),
-      `${number(Math.min(skip + 1, total))} to ${number(Math.min(skip + size, total))} of ${number(total)}`,
-      skip + size < total && linkTo('Next', skip + size)),
-  ];
-}
-
-// Each tab is a name and an address.
+/**
+ * @param {string} label
+ * @param {[name: string, address: string][]} all
+ * @param {string} current
+ */
 export const tabs = (label, all, current) => h('nav', { class: 'tabs', 'aria-label': label },
   all.map(([name, href]) => h('a', { href, 'aria-current': name === current && 'page' }, name)));

@@ -1,104 +1,186 @@
-// Shows the view that the address names, and refreshes it.
+// Shows the view that the address names, and says how current it is.
 
 import { addressOf, readAddress } from './address.js';
-import { showAlarm } from './alarms.js';
+import { showAlarms } from './alarms.js';
 import { showCluster } from './cluster.js';
 import { showConfiguration } from './configuration.js';
+import { closeDialog } from './dialog.js';
 import { find, h, update } from './elements.js';
+import { explain, kindOf } from './errors.js';
 import { showJobs } from './jobs.js';
 import { showKeys } from './keys.js';
 import { showLimits } from './limits.js';
-import { page } from './members.js';
 import { showMessages } from './messages.js';
 import { showOverview } from './overview.js';
-import { banner, empty, heading, note } from './parts.js';
-import { explain, skipped } from './requests.js';
+import { banner, empty, heading, link, note } from './parts.js';
+import { Reading } from './reading.js';
+import { readScope, skipped } from './requests.js';
 import { showSagas } from './sagas.js';
 import { showServices, showTenants } from './services.js';
+import { clock } from './times.js';
 import { askForUser } from './users.js';
+import { View } from './view.js';
 
-// A view gets the rest of the path and the parameters, and returns its elements.
+/**
+ * @typedef {object} Section
+ * @property {string} path
+ * @property {string} name
+ * @property {(view: View) => Promise<Content>} show
+ * @property {boolean} [showsState] Whether it waits for no request, and shows how current each of its parts is.
+ */
+
+/** @type {Section[]} */
 const sections = [
-  ['', 'Overview', showOverview],
-  ['sagas', 'Sagas', showSagas],
-  ['messages', 'Messages', showMessages],
-  ['configuration', 'Configuration', showConfiguration],
-  ['services', 'Services', showServices],
-  ['jobs', 'Jobs', showJobs],
-  ['limits', 'Limits and locks', showLimits],
-  ['tenants', 'Tenants', showTenants],
-  ['keys', 'Keys', showKeys],
-  ['cluster', 'Cluster', showCluster],
+  { path: '', name: 'Overview', show: showOverview, showsState: true },
+  { path: 'sagas', name: 'Sagas', show: showSagas },
+  { path: 'messages', name: 'Messages', show: showMessages },
+  { path: 'configuration', name: 'Configuration', show: showConfiguration },
+  { path: 'services', name: 'Services', show: showServices },
+  { path: 'jobs', name: 'Jobs', show: showJobs },
+  { path: 'limits', name: 'Limits and locks', show: showLimits },
+  { path: 'tenants', name: 'Tenants', show: showTenants },
+  { path: 'keys', name: 'Keys', show: showKeys },
+  { path: 'cluster', name: 'Cluster', show: showCluster, showsState: true },
 ];
-const showUnknown = () => [heading('Not found'), empty('The console has nothing at this address.')];
 
-// A slow view is refreshed less often, so that it takes at most a fifth of the member's time.
-const restFactor = 4;
+/** @type {Section} */
+const alarms = { path: 'alarms', name: 'Alarms', show: showAlarms };
 
-let shownPath = null;
-let latest = 0;
-let nextRefresh = 0;
+/** @type {Section} */
+const unknown = {
+  path: '?',
+  name: 'Not found',
+  show: async () => [heading('Not found'), empty('The console has nothing at this address.')],
+};
 
-function findView(name) {
-  if (name === 'alarms') {
-    return ['', 'Alarms', showAlarm];
+/** @typedef {{ section: string | undefined, field: string | null }} Place Where the user was working. */
+
+/** What the page shows for one user at one address. */
+class Visit {
+  scope = readScope();
+  path = JSON.stringify(readAddress().parts);
+  section = [...sections, alarms].find(one => one.path === (readAddress().parts[0] ?? '')) ?? unknown;
+  view = new View();
+  reading = new Reading(() => this.#read(), {
+    pauseMs: this.section.showsState ? 0 : 2000,
+    onResult: () => this.#draw(),
+  });
+
+  #place;
+  #isDrawn = false;
+
+  /** @param {Visit | null} before */
+  constructor(before) {
+    this.#place = before?.path === this.path ? findPlace() : null;
+    this.#isDrawn = before === null;
+    closeDialog();
+    delete find('view').dataset.address;
+    find('view').replaceChildren(heading(this.section.name));
+    update(find('failure'));
+    update(find('sections'), sections.map(one =>
+      h('a', { href: addressOf([one.path]), 'aria-current': one === this.section && 'page' }, one.name)));
   }
 
-  return sections.find(([path]) => path === name) ?? [null, 'Not found', showUnknown];
+  #read() {
+    skipped.clear();
+    return this.section.show(this.view);
+  }
+
+  #draw() {
+    if (this.scope !== readScope() || this !== current) {
+      return;
+    }
+
+    // After a refusal, nothing of the view stays. After another error, it stays and is marked as outdated.
+    const { value, error } = this.reading;
+    if (error === null) {
+      update(find('view'), value, [...skipped].map(warning => note(`Warning: ${warning}.`)));
+    } else if (value === undefined) {
+      find('view').replaceChildren(heading(this.section.name));
+    }
+
+    showFailure(error);
+    showAge();
+    find('view').dataset.address = location.hash;
+    if (!this.#isDrawn && find('sign-in').hidden) {
+      focus(this.#place);
+    }
+
+    this.#isDrawn = true;
+  }
 }
 
-// Shows the view now. An answer that arrives after that of a later request is dropped.
-export async function show() {
-  const { parts, query } = readAddress();
-  const [current, name, showView] = findView(parts[0] ?? '');
-  const { hash } = location;
-  const [own, begun, path] = [++latest, performance.now(), JSON.stringify(parts)];
-  update(find('sections'), sections.map(([target, text]) =>
-    h('a', { href: addressOf([target]), 'aria-current': target === current && 'page' }, text)));
-  nextRefresh = Infinity;
-  skipped.clear();
-  const { content, error } = await Promise.resolve(showView(parts.slice(1), query))
-    .then(elements => ({ content: elements }), failure => ({ error: failure }));
-  if (own !== latest) {
-    return;
+/** @type {Visit | null} */
+let current = null;
+
+function currentVisit() {
+  if (current?.scope !== readScope()) {
+    current = new Visit(current);
   }
 
-  const isNew = path !== shownPath;
-  if (isNew) {
-    find('view').replaceChildren();
-  }
-
-  // After an error, the view keeps what it has shown, which can be an unfinished edit.
-  if (content || isNew) {
-    update(find('view'), content ?? heading(name), [...skipped].map(warning => note(`Warning: ${warning}.`)));
-  }
-
-  showFailure(error);
-  if (isNew && shownPath !== null && find('sign-in').hidden) {
-    find('view').querySelector('h1').focus();
-    scrollTo(0, 0);
-  }
-
-  shownPath = path;
-  find('view').dataset.address = hash;
-  page.title = find('view').querySelector('h1').textContent;
-
-  // The member logs each refusal, so a refused view waits for another user or address.
-  const isRefused = error?.needsUser || error?.isDenied || error?.isMissing;
-  nextRefresh = isRefused ? Infinity : performance.now() + restFactor * (performance.now() - begun);
+  return current;
 }
 
+/** @returns {Place} */
+const findPlace = () => ({
+  section: document.activeElement?.closest('section')?.dataset.key,
+  field: document.activeElement?.getAttribute('name') ?? null,
+});
+
+/**
+ * Returns to the top of the list whose page or filter has changed, or else to the top of the view.
+ * @param {Place | null} place
+ */
+function focus(place) {
+  const list = [...find('view').querySelectorAll('section')].find(one => one.dataset.key === place?.section);
+  const field = place?.field && list?.querySelector(`[name="${place.field}"]`);
+  const target = field instanceof HTMLElement ? field : list ?? find('view').querySelector('h1');
+  scrollTo(0, 0);
+  target?.focus({ preventScroll: true });
+  if (list && list.getBoundingClientRect().top > innerHeight / 2) {
+    list.scrollIntoView();
+  }
+}
+
+/** @param {unknown} error */
 function showFailure(error) {
-  update(find('failure'), error && banner(error.needsUser || error.isMissing ? 'plain' : 'bad', explain(error)));
-  if (error?.needsUser) {
+  const kind = kindOf(error);
+  const level = kind === 'needsUser' || kind === 'missing' ? 'plain' : 'bad';
+  update(find('failure'), error !== null
+    && banner(level, explain(error), kind === 'denied' && link('What may I read?', ['keys', 'readable'])));
+  if (kind === 'needsUser') {
     askForUser();
   }
 }
 
-// A list of new things does not move under the pointer, and a search is not repeated.
-export function refresh() {
-  const isHeld = find('view').querySelector('.moving tbody:hover, .still') !== null;
-  if (performance.now() >= nextRefresh && !isHeld) {
-    show();
+function showAge() {
+  const { reading, section } = currentVisit();
+  const isLoading = reading.value === undefined && reading.error === null;
+  const hasAge = reading.value !== undefined && !section.showsState;
+  find('age').className = reading.isOutdated ? 'error' : 'note';
+  update(find('age'),
+    isLoading && 'Loading …',
+    hasAge && `${reading.isOutdated ? 'Outdated: this is the state of' : 'Read at'} ${clock(reading.readAt)}`);
+}
+
+/** Whether the view shows the state of the cluster itself. */
+export const showsState = () => currentVisit().section.showsState === true;
+
+/** Reads the view if that is due, and clears it if the user or the address has changed. */
+export function pollView() {
+  const { reading, section } = currentVisit();
+
+  // A list of new things does not move under the pointer.
+  if (section.showsState || find('view').querySelector('.moving tbody:hover') === null) {
+    reading.poll();
   }
+
+  showAge();
+}
+
+/** Reads the whole view again now. */
+export function refreshView() {
+  const { view, reading } = currentVisit();
+  view.forget();
+  reading.refresh();
 }

@@ -1,45 +1,59 @@
-// Signs a user in and out. The token stays in this tab, also after a reload.
+// Signs a user in and out.
 
-import { find, update } from './elements.js';
-import { call, page } from './members.js';
+import { call } from './connection.js';
+import { find, onSubmit, update } from './elements.js';
+import { explain } from './errors.js';
+import { session } from './session.js';
 
-function keep(user, token) {
-  Object.assign(page, { user, token });
-  sessionStorage.clear();
-  if (token) {
-    sessionStorage.setItem('user', user);
-    sessionStorage.setItem('token', token);
-  }
-}
+/** @param {string} name */
+const findField = name => /** @type {HTMLInputElement} */ (find('sign-in').querySelector(`[name=${name}]`));
 
 export function askForUser() {
-  if (find('sign-in').hidden) {
-    find('sign-in').hidden = false;
-    find('sign-in-form').elements.user.value = page.user ?? '';
-    if (!document.activeElement.matches('input, textarea')) {
-      find('sign-in-form').elements.user.focus();
-    }
+  if (!find('sign-in').hidden) {
+    return;
+  }
+
+  find('sign-in').hidden = false;
+  findField('user').value = session.user ?? '';
+  if (!document.activeElement?.matches('input, textarea')) {
+    findField('user').focus();
   }
 }
 
-// A reload removes everything that the user has seen.
-export function signOut() {
-  keep(null, null);
-  location.reload();
-}
-
-find('sign-in-form').onsubmit = async event => {
-  event.preventDefault();
-  const { user, password } = event.target.elements;
+export const signIn = onSubmit(async ({ user, password }) => {
+  const before = session.user;
   try {
-    page.token = null;
-    const { token } = await call('auth/authenticate', { name: user.value.trim(), password: password.value });
-    keep(user.value.trim(), token);
-    password.value = '';
-    update(find('sign-in-error'));
-    find('sign-in').hidden = true;
-    dispatchEvent(new Event('changed'));
-  } catch ({ message }) {
-    update(find('sign-in-error'), /authentication failed/.test(message) ? 'The user or password is wrong.' : message);
+    const { token } = await call('page/sign-in', { name: user.trim(), password });
+    session.begin(user.trim(), token);
+  } catch (error) {
+    const reason = explain(error);
+    update(find('sign-in-error'), /authentication failed/.test(reason) ? 'The user or password is wrong.' : reason);
+    return;
   }
-};
+
+  findField('password').value = '';
+  update(find('sign-in-error'));
+  find('sign-in').hidden = true;
+  if (before !== session.user) {
+    dispatchEvent(new Event('other-user'));
+  }
+
+  dispatchEvent(new Event('state'));
+});
+
+/** Removes everything that the user has seen at once, and then ends the token. */
+export async function signOut() {
+  const { token } = session;
+  session.end();
+  dispatchEvent(new Event('other-user'));
+  dispatchEvent(new Event('state'));
+  askForUser();
+  update(find('sign-in-error'), 'Signing out …');
+  try {
+    await call('page/sign-out', { token });
+    update(find('sign-in-error'), 'You have signed out.');
+  } catch (error) {
+    update(find('sign-in-error'), 'This browser has forgotten your sign-in, but the cluster could not end it. '
+      + `${explain(error)} The sign-in expires within 12 hours, or with a new password.`);
+  }
+}

@@ -14,7 +14,7 @@ namespace Sampan.Server.Queue;
 /// </summary>
 internal sealed class QueueMetrics(QueueStore queue, StoreKafka? kafka = null)
 {
-    // The catalog allows 100,000 offsets, and the page reads the metrics every two seconds.
+    // The catalog allows 100,000 offsets, and the console reads the metrics every two seconds.
     private const int SeriesMax = 1000;
 
     private static readonly TimeSpan _timeLimit = TimeSpan.FromSeconds(1);

@@ -64,11 +64,6 @@ internal sealed class QueuePart : ServerPart, IDisposable
     }
 
     /// <inheritdoc/>
-    public override IEnumerable<GrpcServiceDefinition> BuildServices() => _member.Options.HasPage
-        ? [new Page.QueueService(Store, _etcd.Users, _etcd.CatchUpAsync).Build()]
-        : [];
-
-    /// <inheritdoc/>
     public override IEnumerable<StoreJob> DeclareJobs()
     {
         StoreJob[] ofData =

@@ -54,6 +54,25 @@ internal sealed class QuotaUse
     /// <summary>The marker, if the key-value store has further partitions; otherwise null.</summary>
     public OverflowMarker? Overflow { get; }
 
+    /// <summary>The use in words. The rule applies to each partition, so partitions are never added up.</summary>
+    public string Use
+    {
+        get
+        {
+            var own = Demands.Count > 0
+                ? $"{Demands.Sum()} requested per second, instances: {Demands.Count}"
+                : $"{Used}";
+            if (Overflow is null && !_found[_keys.Partitions].Any(key => _keys.IsPartition(key.Key)))
+            {
+                return own;
+            }
+
+            var bound = Overflow is null ? string.Empty : "at least ";
+            var busiest = $"{bound}{(Partitions is [var first, ..] ? first.Used : 0)} by the busiest partition";
+            return Used + Demands.Sum() == 0 ? busiest : $"{busiest}; without a partition: {own}";
+        }
+    }
+
     /// <summary>Returns all quotas, or the one with a name.</summary>
     /// <exception cref="EtcdException">The cluster refused the request or did not answer.</exception>
     public static async Task<List<QuotaUse>> ReadAsync(

@@ -7,6 +7,12 @@ internal sealed class RegistryEditor(EtcdConnection connection)
 {
     private readonly RegistryKeys _keys = new(connection.Root);
 
+    /// <summary>
+    /// The revision of the weight or the disabling that the administrator has seen, which is 0 for none. A change of
+    /// another revision throws an <see cref="OverrideChangedException"/>. Null changes the present one.
+    /// </summary>
+    public long? SeenRevision { get; init; }
+
     /// <summary>Returns the instances of a service, or those of all services, by name.</summary>
     /// <exception cref="EtcdException">The cluster refused the request or did not answer.</exception>
     public async Task<IReadOnlyList<InstanceStatus>> ReadAsync(string? service, CancellationToken cancellation)
@@ -45,7 +51,7 @@ internal sealed class RegistryEditor(EtcdConnection connection)
         var value = JsonSerializer.Serialize(weighting, InstanceJson.Readable.Weighting);
         var found = await connection.ReadAsync(EtcdRange.Key(key), cancellation).ConfigureAwait(false);
         while (await connection.CommitAsync(
-            new EtcdTransaction().Put(key, value, found.Find(key)?.ModRevision ?? 0), cancellation)
+            new EtcdTransaction().Put(key, value, Checked(found.Find(key)?.ModRevision ?? 0)), cancellation)
             .ConfigureAwait(false) is { IsApplied: false } result)
         {
             found = result.Found;
@@ -73,7 +79,7 @@ internal sealed class RegistryEditor(EtcdConnection connection)
         while (found.Find(key) is { } disabled)
         {
             var result = await connection.CommitAsync(
-                new EtcdTransaction().Delete(key, disabled.ModRevision), cancellation).ConfigureAwait(false);
+                new EtcdTransaction().Delete(key, Checked(disabled.ModRevision)), cancellation).ConfigureAwait(false);
             if (result.IsApplied)
             {
                 return true;
@@ -84,6 +90,9 @@ internal sealed class RegistryEditor(EtcdConnection connection)
 
         return false;
     }
+
+    private long Checked(long revision) =>
+        (SeenRevision ?? revision) == revision ? revision : throw new OverrideChangedException();
 
     // Returns the keys by service and instance, as in orders/10.0.0.7:8080.
     private async Task<Dictionary<string, EtcdKeyValue>> ReadAsync(

@@ -72,13 +72,15 @@ public sealed class HiddenNamesTests : IDisposable
         foreach (var path in new[] { "/metrics", "/problems" })
         {
             AssertHidden(await GetAsync(path, user: null));
-            AssertHidden(await GetAsync($"/ui/members/{options.Self.Id:x}{path}", user: null));
             AssertHidden(await GetAsync(path, BasicOf("ann:b")));
             AssertHidden(await GetAsync(path, BasicOf("root:wrong")));
             Assert.Contains(Topic, await GetAsync(path, BasicOf("root:a")), StringComparison.Ordinal);
             Assert.Contains(Topic, await GetAsync(path, new("Bearer", login.Token)), StringComparison.Ordinal);
             Assert.Contains(Topic, await GetAsync(port + path, user: null), StringComparison.Ordinal);
         }
+
+        Assert.DoesNotContain(Topic, await GetAsync("/ui/state", BasicOf("ann:b")), StringComparison.Ordinal);
+        Assert.Contains(Topic, await GetAsync("/ui/state", BasicOf("root:a")), StringComparison.Ordinal);
 
         async Task<string> GetAsync(string url, AuthenticationHeaderValue? user)
         {

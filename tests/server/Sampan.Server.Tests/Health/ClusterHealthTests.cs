@@ -209,13 +209,15 @@ public sealed class ClusterHealthTests
         Assert.Equal(isReported, problems.Any(problem => problem.Code is "member_leaving"));
     }
 
-    [Fact]
-    public void A_member_that_another_one_reaches_has_a_broken_link()
+    [Theory]
+    [InlineData(3UL)]
+    [InlineData(2UL)]
+    public void A_member_that_another_one_reaches_has_a_broken_link(ulong ownPeer)
     {
         var report = new MemberReport { Replicas = [Replica(EtcdGroup.Id, "123", applied: 10)], Peers = [1, 2] };
         var reports = new Dictionary<ulong, MemberReport>
         {
-            [1] = new() { Replicas = report.Replicas, Peers = [3] },
+            [1] = new() { Replicas = report.Replicas, Peers = [ownPeer] },
             [3] = Assert.IsType<MemberReport>(MemberReport.Decode(report.Encode())),
         };
         var health = new ClusterHealth(reports, reports, new PlacementState()) { Members = [1, 2, 3] };

@@ -55,7 +55,7 @@ public sealed class ConsoleViewTests : IAsyncLifetime, IAsyncDisposable
         await PostAsync("auth/role/grant", new { name = "ann", perm = moved });
         await PostAsync("auth/enable", new { });
         await RefuseAsync("user name is empty", "alarms/list");
-        var login = await PostAsync("auth/authenticate", new { name = "ann", password = "right" });
+        var login = await PostAsync("page/sign-in", new { name = "ann", password = "right" });
         _store.Http.DefaultRequestHeaders.TryAddWithoutValidation("Authorization", $"{login["token"]}");
 
         Assert.Single((await AskAsync("sagas/list"))["rows"]!.AsArray());
@@ -66,9 +66,17 @@ public sealed class ConsoleViewTests : IAsyncLifetime, IAsyncDisposable
         await RefuseAsync("permission denied", "config/list");
         await RefuseAsync("permission denied", "sagas/list", "root=/other");
         await RefuseAsync("role root", "regions/list");
-        await AskAsync("alarms/end", "name=disk");
+        var alarm = (await AskAsync("alarms/list"))["rows"]![0]!;
+        Assert.Equal((true, false), ((bool)alarm["mayEnd"]!, (bool)alarm["mayAcknowledge"]!));
+        await AskAsync("alarms/end", "name=disk", $"revision={alarm["revision"]}");
         Assert.Equal(0, (int)(await AskAsync("alarms/list"))["total"]!);
         Assert.Matches("user ann at 127.0.0.1:[0-9]+ .*alarms/end name=disk", string.Concat(_store.Lines.All));
+
+        await PostAsync("kv/range", new { key = Bytes("/sampan/alarms/a") });
+        await PostAsync("page/sign-out", new { token = $"{login["token"]}" });
+        await RefuseAsync("invalid auth token", "alarms/list");
+        using var read = await _store.Http.PostAsJsonAsync("/v3/kv/range", new { key = Bytes("/sampan/alarms/a") });
+        Assert.Equal(HttpStatusCode.Unauthorized, read.StatusCode);
 
         _store.Http.DefaultRequestHeaders.Add("Origin", "http://other.example");
         using var foreign = await SendAsync("alarms/end", ["name=disk"]);
@@ -93,13 +101,47 @@ public sealed class ConsoleViewTests : IAsyncLifetime, IAsyncDisposable
     }
 
     [Fact]
+    public async Task A_change_that_is_sent_again_gets_its_first_result()
+    {
+        string[] change = [.. await EditAsync("""{"a":1}"""), $"actionId={Guid.NewGuid():N}"];
+        var first = await AskAsync("config/publish", change);
+
+        Assert.Equal(first.ToJsonString(), (await AskAsync("config/publish", change)).ToJsonString());
+        await RefuseAsync("in the meantime", "config/publish", [.. change[..^1], $"actionId={Guid.NewGuid():N}"]);
+    }
+
+    [Fact]
+    public async Task No_action_replaces_what_its_user_has_not_seen()
+    {
+        await _store.PutAsync("/sampan/alarms/disk/1", "full");
+        await _store.PutAsync("/sampan/services/shop/a:80", """{"uris":{"http":"http://a:80"}}""");
+        await _store.PutAsync("/sampan/disabled/shop/a:80", "{}");
+        var alarm = (await AskAsync("alarms/list"))["rows"]![0]!;
+        var instance = (await AskAsync("services/list"))["rows"]![0]!;
+        string[] ofAlarm = ["name=disk", $"revision={alarm["revision"]}"];
+        string[] ofInstance = ["service=shop", "instance=a:80"];
+        string[] ofWeight = [.. ofInstance, $"revision={instance["ofInstance"]!["revision"]}"];
+
+        await _store.PutAsync("/sampan/alarms/disk/2", "full");
+        await _store.PutAsync("/sampan/disabled/shop/a:80", "{}");
+        await AskAsync("alarms/acknowledge", ofAlarm);
+        await AskAsync("services/weight", [.. ofWeight, "weight=0"]);
+
+        await RefuseAsync("new cause", "alarms/end", ofAlarm);
+        await RefuseAsync("in the meantime", "alarms/acknowledge", ofAlarm);
+        await RefuseAsync("is 0 now", "services/weight", [.. ofWeight, "weight=5"]);
+        await RefuseAsync("is 0 now", "services/weight", ofWeight);
+        await RefuseAsync("disabled again", "services/enable", [.. ofInstance, $"revision={instance["revision"]}"]);
+    }
+
+    [Fact]
     public async Task A_secret_is_never_shown_and_never_passes_to_another_item()
     {
         await _store.PutAsync("/sampan/config/shop/current", """{"release":1,"last":1}""");
         await _store.PutAsync("/sampan/config/shop/releases/1", """
             {"values":{"B:0:Url":"a","B:0:Key":"jwe:{cipher-a}","B:1:Url":"b","B:1:Key":"jwe:{cipher-b}"}}
             """);
-        foreach (var view in (string[])["text", "show", "release"])
+        foreach (var view in (string[])["text", "show", "values", "release"])
         {
             var answer = await AskAsync($"config/{view}", "document=shop", "release=1");
             Assert.Contains("(secret ", answer.ToJsonString(), StringComparison.Ordinal);
@@ -192,7 +234,10 @@ public sealed class ConsoleViewTests : IAsyncLifetime, IAsyncDisposable
         var resolve = RepairOf(shown, "resolve");
 
         await AskAsync("sagas/repair", resolve);
-        Assert.Equal("The request was stored before.", $"{(await AskAsync("sagas/repair", resolve))["done"]}");
+
+        // With a further field, this member has no result for the request, like any other member.
+        var again = await AskAsync("sagas/repair", [.. resolve, "root=/sampan"]);
+        Assert.Equal("The request was stored before.", $"{again["done"]}");
         await RefuseAsync("has changed meanwhile", "sagas/repair", RepairOf(shown, "retry"));
 
         Assert.Equal("resolve", $"{(await AskAsync("sagas/show", "name=order", "id=1"))["request"]!["action"]}");
@@ -241,7 +286,7 @@ public sealed class ConsoleViewTests : IAsyncLifetime, IAsyncDisposable
             Assert.Contains("\"right\"", (await AskAsync(view)).ToJsonString(), StringComparison.Ordinal);
         }
 
-        Assert.NotEmpty((await AskAsync("config/list"))["skipped"]!.AsArray());
+        Assert.NotEmpty((await AskAsync("config/list"))["wrongRecords"]!.AsArray());
     }
 
     private static byte[] Bytes(string text) => Encoding.UTF8.GetBytes(text);

@@ -2,6 +2,9 @@ using System.Net;
 using System.Net.Http.Json;
 using System.Text;
 using System.Text.Json.Nodes;
+using Sampan.Queue.Machine;
+using Sampan.Queue.Machine.Records;
+using Sampan.Server.Page;
 using Sampan.TestClusters;
 
 namespace Sampan.Server.Tests.Queue;
@@ -46,29 +49,70 @@ public sealed class QueuePageTests : IDisposable
         }
 
         await PostAsync("auth/enable", new { });
-        await RefuseAsync("Find", new { topic = Dead }, "user name is empty");
+        await RefuseAsync("user name is empty", "messages/list", $"topic={Dead}");
         var login = await PostAsync("auth/authenticate", new { name = "ann", password = "right" });
         _http.DefaultRequestHeaders.TryAddWithoutValidation("Authorization", $"{login?["token"]}");
 
-        var (ids, from) = (new List<string>(), (JsonNode?)new JsonObject());
-        for (var pages = 0; from is not null && pages < 30; pages++)
+        var first = await ListAsync(Dead, page: null);
+        var second = await ListAsync(Dead, $"{first["next"]}");
+        Assert.Equal(Enumerable.Range(0, 21).Select(offset => $"0/{offset}"), PositionsOf(first, second));
+        string[] ofGroup = [$"topic={Dead}", "group=g", "to=1h"];
+        foreach (var (reason, view, fields) in ((string, string, string[])[])
+        [
+            ("lacks a permission for other", "messages/list", ["topic=other"]),
+            ("lacks a permission for other", "messages/read", ["topic=other"]),
+            ("it must be a time", "messages/list", [$"topic={Dead}", "since=soon"]),
+            ("it must have partitions and offsets", "messages/list", [$"topic={Dead}", "key=a", "page=x"]),
+            ($"lacks a permission for {Dead}", "messages/delete", [$"topic={Dead}"]),
+            ("lacks a permission for b.g.retry", "messages/retry", ["topic=b.g.dead"]),
+            ("There is no topic", "messages/delete", ["topic=b.g.dead"]),
+            ("lacks a permission for h", "groups/show", [$"topic={Dead}", "group=h"]),
+            ("There is no consumer group", "groups/show", ofGroup),
+            ("lacks a permission for g", "groups/reset-plan", ofGroup),
+            ("lacks a permission for g", "groups/reset", ofGroup),
+        ])
         {
-            var page = await PostAsync("page/queue/Find", new { topic = Dead, from });
-            ids.AddRange((page?["messages"]?.AsArray() ?? []).Select(message => $"{message?["id"]}"));
-            from = page?["next"];
+            await RefuseAsync(reason, view, fields);
         }
 
-        Assert.Equal(Enumerable.Range(0, 21).Select(offset => $"{Dead}/0/{offset}/1000"), ids);
-        await RefuseAsync("Find", new { topic = "other" }, "lacks a permission for other");
-        await RefuseAsync("Find", new { topic = Dead, since = "soon" }, "it must be a time");
-        await RefuseAsync("Remove", new { topic = Dead, id = ids[0] }, $"lacks a permission for {Dead}");
-        await RefuseAsync("Remove", new { topic = "b.g.dead", retry = true }, "lacks a permission for b.g.retry");
-        await RefuseAsync("Remove", new { topic = "b.g.dead" }, "There is no topic");
-        await RefuseAsync("Describe", new { topic = Dead, group = "h" }, "lacks a permission for h");
-        await RefuseAsync("Describe", new { topic = Dead, group = "g" }, "There is no consumer group");
-        await RefuseAsync("Reset", new { topic = Dead, group = "g", to = "1h" }, "lacks a permission for g");
         _http.DefaultRequestHeaders.Add("Origin", "http://other.example");
-        await RefuseAsync("Remove", new { topic = "b.g.dead" }, "may not use this server");
+        await RefuseAsync("may not use this server", "messages/delete", "topic=b.g.dead");
+    }
+
+    [Fact]
+    public async Task The_pages_of_a_topic_have_each_message_once_and_the_newest_of_each_partition_first()
+    {
+        await using var member = await new TestStore(QueueMembers.OptionsOf(1, _folder)[0] with { HasPage = true })
+            .StartAsync();
+        _http.BaseAddress = new Uri(member.Options.ClientUrls[0]);
+        await member.Server.Queue.EnsureAsync(CancellationToken.None);
+        await member.Server.Queue.CreateTopicAsync("a", 3, [], isDryRun: false, CancellationToken.None);
+        var regions = new QueueRegions(member.Server.Queue, default);
+        var topic = await regions.ReadTopicAsync("a");
+        int[] counts = [45, 0, 23];
+        foreach (var (number, count) in counts.Index().Where(one => one.Item > 0))
+        {
+            // The timestamps neither rise within a partition nor keep the partitions apart.
+            List<BatchMessage> messages =
+                [.. Enumerable.Range(0, count).Select(i => new BatchMessage { Offset = i, Timestamp = i * 7 % 10 })];
+            var id = new PartitionId(topic.Id, number);
+            await regions.ProposeAsync(
+                topic.Regions[number], QueueCommands.Append([new(id, BatchWriter.Write(messages, 0))]));
+        }
+
+        var pages = new List<JsonNode> { await ListAsync("a", page: null) };
+        while (pages[^1]["next"] is { } next && pages.Count < 10)
+        {
+            pages.Add(await ListAsync("a", $"{next}"));
+        }
+
+        Assert.Equal(4, pages.Count);
+        foreach (var (number, count) in counts.Index())
+        {
+            Assert.Equal(
+                Enumerable.Range(0, count).Reverse().Select(offset => $"{number}/{offset}"),
+                PositionsOf([.. pages]).Where(one => one.StartsWith($"{number}/", StringComparison.Ordinal)));
+        }
     }
 
     public void Dispose()
@@ -84,9 +128,21 @@ public sealed class QueuePageTests : IDisposable
         return JsonNode.Parse(await response.Content.ReadAsStringAsync());
     }
 
-    private async Task RefuseAsync<T>(string method, T request, string reason)
+    private static IEnumerable<string> PositionsOf(params JsonNode[] pages) =>
+        pages.SelectMany(page => page["rows"]!.AsArray()).Select(row => $"{row!["partition"]}/{row["offset"]}");
+
+    private static JsonArray FieldsOf(string[] pairs) => new([.. pairs.Select(one => one.Split('=', 2))
+        .Select(one => new JsonObject { ["name"] = one[0], ["value"] = one[1] })]);
+
+    private async Task<JsonNode> ListAsync(string topic, string? page)
     {
-        using var response = await _http.PostAsJsonAsync($"/v3/page/queue/{method}", request);
+        var question = new { view = "messages/list", fields = FieldsOf([$"topic={topic}", $"page={page}"]) };
+        return JsonNode.Parse($"{(await PostAsync("page/ask", question))?["json"]}")!;
+    }
+
+    private async Task RefuseAsync(string reason, string view, params string[] pairs)
+    {
+        using var response = await _http.PostAsJsonAsync("/v3/page/ask", new { view, fields = FieldsOf(pairs) });
         Assert.Contains(reason, await response.Content.ReadAsStringAsync(), StringComparison.Ordinal);
     }
 }

@@ -111,6 +111,30 @@ internal sealed class Browser : IDisposable
         Expect("#done", result);
     }
 
+    /// <summary>Lets the next request for a view reach the member, and keeps its answer from the page.</summary>
+    public void HoldNextAnswer(string view) => _driver.ExecuteScript(
+        """
+        const real = window.fetch, view = arguments[0], loss = Promise.withResolvers();
+        window.loseAnswer = loss.resolve;
+        window.fetch = async (url, request) => {
+          if (!request.body?.includes(view)) {
+            return real(url, request);
+          }
+
+          window.fetch = real;
+          await Promise.all([real(url, request), loss.promise]);
+          throw new TypeError('The connection is lost.');
+        };
+        """,
+        view);
+
+    /// <summary>Ends the held request as a lost connection does.</summary>
+    public void LoseHeldAnswer() => Read("window.loseAnswer()");
+
+    /// <summary>Uses another time zone from now on.</summary>
+    public void UseTimeZone(string name) =>
+        _driver.ExecuteCdpCommand("Emulation.setTimezoneOverride", new() { ["timezoneId"] = name });
+
     /// <summary>Uses the dark colors and the screen of a telephone from now on.</summary>
     public void UseDarkTelephone()
     {

@@ -9,7 +9,10 @@ namespace Sampan.Clients.Tests.Page;
 public sealed class DailyWorkTests
 {
     private static readonly string[] _parts =
-        ["acknowledged", "alarms", "applied", "config", "disabled", "jobs", "locks", "quotas", "sagas", "services"];
+    [
+        "acknowledged", "alarms", "applied", "config", "disabled", "jobs", "kv//sampan/sagas", "locks", "quotas",
+        "sagas", "services",
+    ];
 
     [ClientFact("chromium", "chromedriver", Browser.Axe)]
     public async Task Each_action_has_its_effect_on_the_application()
@@ -57,7 +60,7 @@ public sealed class DailyWorkTests
         browser.Press("Review the changes");
         browser.Fill("Note", Gateway.Markup);
         browser.Confirm("Publish", "Release 1 of shop is for all instances.");
-        browser.ExpectView("1 of 1 instance use it.");
+        browser.ExpectView("used by 1 of 1 instance.");
         Assert.Equal("3", shop["Payments:Retries"]);
 
         Edit(browser, """{"Payments": {"Retries": 50}}""");
@@ -78,11 +81,12 @@ public sealed class DailyWorkTests
         browser.Fill("Only instances", "zone=moon");
         browser.Fill("Allow a rollout", Keys.Space);
         browser.Confirm("Publish", "Release 3 of shop is for zone=moon.");
-        browser.ExpectView("0 of 1 instance use it.");
+        browser.ExpectView("used by 0 of 1 instance.");
         browser.Press("Change the rollout");
         browser.Fill("Only instances", Keys.Backspace);
+        browser.Expect("dialog", "1 of 1 running instance selected");
         browser.Confirm("Change the rollout", "Release 3 of shop is for 100 %.");
-        browser.Expect("main", "1 of 1 instance use it.");
+        browser.Expect("main", "used by 1 of 1 instance.");
         Assert.Equal("4", shop["Payments:Retries"]);
         browser.Press("Promote");
         browser.Confirm("Promote", "Release 3 of shop is for all instances.");
@@ -142,7 +146,7 @@ public sealed class DailyWorkTests
     {
         await shop.ScheduleExportAsync("north");
         browser.Press("Jobs");
-        browser.Expect("main", "DEFAULT.yearly\tnormal");
+        browser.Expect("main", "DEFAULT.yearly");
         browser.Press("DEFAULT.export");
         browser.ExpectView("IOException: The archive is down.");
         browser.Press("Repeat DEFAULT.yearly");

@@ -1,6 +1,7 @@
 using System.Net.Http.Json;
 using System.Text;
 using System.Text.Json;
+using OpenQA.Selenium;
 
 namespace Sampan.Clients.Tests.Page;
 
@@ -20,11 +21,23 @@ internal sealed class Gateway(LocalCluster cluster) : IDisposable
     /// <summary>Opens the console at an address.</summary>
     public Browser OpenConsole(string address = "") => new($"{_http.BaseAddress}ui/#/{address}");
 
+    /// <summary>Opens the console at an address, and signs in.</summary>
+    public Browser SignIn(string user, string address)
+    {
+        var browser = OpenConsole(address);
+        browser.Fill("User", user + Keys.Tab + Password + Keys.Enter);
+        browser.Expect("#summary", $"Signed in as {user}");
+        return browser;
+    }
+
     public Task PutAsync(string key, string value) =>
         PostAsync("kv/put", new { key = Base64(key), value = Base64(value) });
 
     /// <summary>Enables users. Ann may read and write the keys below the prefixes.</summary>
-    public async Task EnableUsersAsync(params string[] prefixesOfAnn)
+    public Task EnableUsersAsync(params string[] prefixesOfAnn) => EnableUsersAsync(mayWrite: true, prefixesOfAnn);
+
+    /// <summary>Enables users. Ann may read the keys below the prefixes.</summary>
+    public async Task EnableUsersAsync(bool mayWrite, params string[] prefixesOfAnn)
     {
         foreach (var name in (string[])["root", "ann"])
         {
@@ -35,7 +48,8 @@ internal sealed class Gateway(LocalCluster cluster) : IDisposable
 
         foreach (var prefix in prefixesOfAnn)
         {
-            var perm = new { permType = "READWRITE", key = Base64($"{prefix}/"), range_end = Base64($"{prefix}0") };
+            var permType = mayWrite ? "READWRITE" : "READ";
+            var perm = new { permType, key = Base64($"{prefix}/"), range_end = Base64($"{prefix}0") };
             await PostAsync("auth/role/grant", new { name = "ann", perm });
         }
 

@@ -51,17 +51,15 @@ public sealed class PageTests
         // This member has served the console, which continues with the answers of the others.
         browser.Press("Overview");
         await cluster.StopAsync(0);
-        browser.Expect("#problems", "m0 does not answer, and no other member reaches it.");
-        browser.Expect("#problems", "works with 2 of 3 members, and stops if it loses one more.");
+        browser.Expect("#problems", "Member m0 does not answer.");
+        browser.Expect("#problems", "One more failure can stop writes.");
         await cluster.StopAsync(1);
-        browser.Expect("#problems .bad:first-child", "It needs 2 of 3 members. Start m0 and m1.");
-        browser.Press("The cluster has no leader: it accepts no writes.");
+        browser.Expect("#problems .bad:first-child", "m2 reaches no majority, so reads and writes fail.");
+        browser.Press("Cluster");
         browser.ExpectView("no answer");
         browser.Press("Overview");
         await cluster.StopAsync(2);
-        browser.Expect("#problems .bad:first-child", "No member answers since");
-        browser.Read("Date.now = (now => () => now() + 60_000)(Date.now)");
-        browser.Expect("#age", "old");
+        browser.Expect("#problems .bad:first-child", "No member has answered since");
     }
 
     [ClientFact("chromium", "chromedriver", "node")]
@@ -78,25 +76,15 @@ public sealed class PageTests
         await tunnel.LineAsync("listening");
 
         using var browser = new Browser($"http://localhost:{port}/ui/");
+        browser.Read("""
+            window.fetch = (real => (url, request) =>
+              url.startsWith(origin) ? real(url, request) : Promise.reject(new TypeError()))(window.fetch)
+            """);
         browser.Expect("#problems", "All 3 members work.");
         browser.Expect("#problems", "All parts survive 1 more failure.");
         browser.Expect("#problems", "There are no alarms.");
-        Assert.Equal(
-            true,
-            browser.Read("performance.getEntriesByType('resource').every(one => one.name.startsWith(origin))"));
-
-        // What the other members answer if the only copy of the only region is on the member that stops.
-        browser.Read("""
-            window.fetch = (real => async (url, request) => url.endsWith('/problems')
-              ? Response.json({ problems: [{
-                code: 'unavailable', severity: 'critical', advice: 'Start m2.',
-                text: 'Requests to the key-value store fail, because region 1 cannot commit.' }] })
-              : real(url, request))(window.fetch)
-            """);
         await cluster.StopAsync(2);
-        browser.Expect("#problems", "m2 does not answer, and no other member reaches it.");
-        browser.Expect("#problems", "The API of etcd works with 2 of 3 members");
-        browser.Expect("#problems .bad:first-child", "Requests to the key-value store fail, because region");
+        browser.Expect("#problems", "Member m2 does not answer.");
     }
 
     [ClientFact("chromium", "chromedriver", Browser.Axe)]
@@ -132,8 +120,8 @@ public sealed class PageTests
         browser.Expect("#sign-in-error", "The user or password is wrong.");
         browser.Fill("Password", Password + Keys.Enter);
         browser.Expect("#user", "Signed in as ann");
-        browser.Expect("main", "Type a prefix that the user ann may read.");
-        browser.Fill("Keys that begin with", "app/" + Keys.Enter);
+        browser.Expect("main", "keys that begin with app/");
+        browser.Fill("Keys that begin with", "app/ " + Keys.Enter);
         browser.Expect("main", "app/open");
         browser.Press("Sagas");
         browser.ExpectView("The user ann lacks a permission for this.");
@@ -169,8 +157,9 @@ public sealed class PageTests
         browser.Press(Markup);
         browser.ExpectView("0\tnone\t30");
         browser.Press("Reset");
-        browser.Fill("Continue at", "1d");
-        browser.Confirm("Reset", "continues at 1d");
+        browser.Fill("Continue at", "1d" + Keys.Enter);
+        browser.Expect("dialog", "repeat 2 messages");
+        browser.Confirm("Reset", "skips 0 and repeats 2 messages");
         browser.Expect("main", "0\tnone\t32");
 
         // The alarm of the dead letters leads to them.
@@ -178,10 +167,10 @@ public sealed class PageTests
         browser.Press("Overview");
         browser.Press("messages.orders.a");
         browser.ExpectView("The handler has failed.\nboom");
-        browser.Press("Retry b");
+        browser.Press("Retry b at 0/1");
         browser.Confirm("Retry", "Retried b.");
         browser.Expect(".heading", "2 messages,");
-        browser.Press("Delete c");
+        browser.Press("Delete c at 0/4");
         browser.Confirm("Delete", "Deleted c.");
         browser.Expect(".heading", "1 message,");
         browser.Open("/messages/topics/orders.a.retry");

@@ -75,6 +75,15 @@ internal sealed class Shop : IAsyncDisposable
             .WithSchedule(SimpleScheduleBuilder.Create().WithInterval(TimeSpan.FromDays(365)).RepeatForever()).Build());
     }
 
+    /// <summary>Schedules a job that is not durable, so that it ends with its only run.</summary>
+    public async Task ExportOnceAsync(string bank)
+    {
+        var scheduler = await _app.Services.GetRequiredService<ISchedulerFactory>().GetScheduler();
+        await scheduler.ScheduleJob(
+            JobBuilder.Create<Export>().WithIdentity("single").Build(),
+            TriggerBuilder.Create().WithIdentity("once").UsingJobData("bank", bank).StartNow().Build());
+    }
+
     public async ValueTask DisposeAsync()
     {
         await _app.StopAsync();
