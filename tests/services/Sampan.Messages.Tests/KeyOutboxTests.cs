@@ -102,7 +102,7 @@ public sealed class KeyOutboxTests(SharedQueue queue) : IClassFixture<SharedQueu
 
         await Poll.UntilAsync(() => saga.FindAsync("own"), result => result?.State == SagaState.Undone);
         await Poll.UntilAsync(() => saga.FindAsync("left"), result => result?.State == SagaState.Succeeded);
-        await Poll.UntilAsync(() => Store.CountAsync("sampan-inbox/@sagas/").AsTask(), count => count == 0);
+        await Poll.UntilAsync(() => Store.CountAsync("sampan-inbox/@sagas/pay/%2F").AsTask(), count => count == 0);
         Assert.Null(await saga.FindAsync("rolled-back"));
 
         static void AddSaga(IServiceCollection services) =>
