@@ -20,6 +20,9 @@ internal sealed class EarlierRecords(EtcdConnection connection, SagaKeys keys) :
     /// </summary>
     public const int PageKeysMax = 500;
 
+    // The operations of a transaction.
+    private const int RevisionKeysMax = 128;
+
     private readonly EarlierKeys _keys = new(keys);
 
     /// <inheritdoc/>
@@ -129,12 +132,14 @@ internal sealed class EarlierRecords(EtcdConnection connection, SagaKeys keys) :
                 : new FoundPage(selected, open.Count == limit ? open[^1].Id : null);
         }
 
+        // The position is a revision, so the results of one revision stay together.
         _ = long.TryParse(position, CultureInfo.InvariantCulture, out var newest);
-        var read = await connection.ReadNewestAsync(EtcdRange.Prefix(_keys.Ended), newest, count, stop)
-            .ConfigureAwait(false);
+        var read = await connection
+            .ReadNewestAsync(EtcdRange.Prefix(_keys.Ended), newest, count + RevisionKeysMax, stop).ConfigureAwait(false);
         var ended = read.All.Values.OrderByDescending(key => key.CreateRevision).ToList();
+        var oldest = ended.Count > count ? ended[count - 1].CreateRevision : 0;
         return new FoundPage(
-            ended.ConvertAll(EndedOf), ended.Count == count ? $"{ended[^1].CreateRevision - 1}" : null);
+            [.. ended.Where(key => key.CreateRevision >= oldest).Select(EndedOf)], oldest > 1 ? $"{oldest - 1}" : null);
     }
 
     /// <inheritdoc/>
