@@ -27,7 +27,7 @@ public sealed class PageTests
         await client.KeyValues().PutAsync("account/ann", "fifty");
 
         using var browser = gateway.OpenConsole();
-        browser.ExpectView("All 3 members work.");
+        browser.ExpectView("All parts survive 1 more failure.");
         browser.Press("Cluster");
         browser.Expect("main", "m0 m1 m2");
         browser.ExpectView("leads 1, has 1 region");
@@ -80,7 +80,6 @@ public sealed class PageTests
             window.fetch = (real => (url, request) =>
               url.startsWith(origin) ? real(url, request) : Promise.reject(new TypeError()))(window.fetch)
             """);
-        browser.Expect("#problems", "All 3 members work.");
         browser.Expect("#problems", "All parts survive 1 more failure.");
         browser.Expect("#problems", "There are no alarms.");
         await cluster.StopAsync(2);

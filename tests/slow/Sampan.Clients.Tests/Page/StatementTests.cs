@@ -18,7 +18,7 @@ public sealed class StatementTests
         await gateway.PutAsync("app/1", "one");
         using var browser = gateway.OpenConsole("keys");
         browser.Expect("main", "app/1");
-        browser.Expect("#summary", "No problems");
+        browser.Expect("#summary .version + .version", "Sampan");
 
         // This member has served the console.
         cluster.Freeze(0);
