@@ -139,7 +139,8 @@ internal sealed class EarlierRecords(EtcdConnection connection, SagaKeys keys) :
         var ended = read.All.Values.OrderByDescending(key => key.CreateRevision).ToList();
         var oldest = ended.Count > count ? ended[count - 1].CreateRevision : 0;
         return new FoundPage(
-            [.. ended.Where(key => key.CreateRevision >= oldest).Select(EndedOf)], oldest > 1 ? $"{oldest - 1}" : null);
+            [.. ended.Where(key => key.CreateRevision >= oldest).Select(EndedOf)],
+            oldest > 1 ? $"{oldest - 1}" : null);
     }
 
     /// <inheritdoc/>
