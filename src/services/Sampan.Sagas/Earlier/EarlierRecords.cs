@@ -135,7 +135,8 @@ internal sealed class EarlierRecords(EtcdConnection connection, SagaKeys keys) :
         // The position is a revision, so the results of one revision stay together.
         _ = long.TryParse(position, CultureInfo.InvariantCulture, out var newest);
         var read = await connection
-            .ReadNewestAsync(EtcdRange.Prefix(_keys.Ended), newest, count + RevisionKeysMax, stop).ConfigureAwait(false);
+            .ReadNewestAsync(EtcdRange.Prefix(_keys.Ended), newest, count + RevisionKeysMax, stop)
+            .ConfigureAwait(false);
         var ended = read.All.Values.OrderByDescending(key => key.CreateRevision).ToList();
         var oldest = ended.Count > count ? ended[count - 1].CreateRevision : 0;
         return new FoundPage(
