@@ -22,7 +22,7 @@ public sealed class InboxScanTests(Site site)
             INSERT INTO sampan_inbox SELECT *, 'done', '2030-01-02 03:05Z' FROM (VALUES ('{earlier}', 'pay'),
                 ('{lost}', 'pay'), ('{lost}', 'pay/result'), ('{known}', 'pay'), ('{message}', 'orders.shop')) one
             """);
-        var ended = $$"""{"format":1,"uuid":"{{known}}","state":"Succeeded","input":"f1"}""";
+        var ended = $$"""{"uuid":"{{known}}","state":"Succeeded","input":"f1","at":"2030-01-02T03:07Z"}""";
         await site.Cluster.WriteAsync(new EtcdTransaction().Put("/scan/sagas/pay/ended/1", ended, 0), default);
 
         var run = await site.SampanAsync(
