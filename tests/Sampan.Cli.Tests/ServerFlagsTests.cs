@@ -29,7 +29,8 @@ public sealed class ServerFlagsTests : IDisposable
     [InlineData("--config-file is empty;", "-config-file", "")]
     [InlineData("The settings file cannot be read", "--config-file", "", "-config-file", "/nowhere/at.yml")]
     [InlineData("Unrecognized command or argument '-nmae'.", "-nmae", "a")]
-    [InlineData("Unrecognized command or argument 'false'.", "--auto-tls", "false")]
+    [InlineData("--name is 'a b'; it must be a name", "--auto-tls", "false", "--name=a b")]
+    [InlineData("Unrecognized command or argument 'off'.", "--auto-tls", "off")]
     [InlineData("Unrecognized command or argument 'b'.", "--name", "a", "b")]
     [InlineData("Required argument missing for option: '--name'.", "-name")]
     public async Task Flags_are_read_as_etcd_reads_them(string sentence, params string[] flags)
