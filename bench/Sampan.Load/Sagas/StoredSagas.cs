@@ -17,19 +17,27 @@ internal static class StoredSagas
     /// <summary>The number of sagas; null for the default of each measurement.</summary>
     public static int? Count { get; set; }
 
-    /// <summary>Compares the rate of a new cluster with its rate after it has got many finished sagas.</summary>
+    /// <summary>Compares the rate of a cluster with many finished sagas with that of a new one.</summary>
     public static async Task<IReadOnlyList<Figure>> MeasureFinishedAsync(CancellationToken cancellation)
     {
         var count = Count ?? 5_000_000;
-        using var cluster = await SagaCluster.StartAsync(cancellation);
-        var before = (await SagaRates.MeasureAsync(cluster, cancellation)).Calls.Rate;
-        await SagaCopies.AddAsync("order-0", count, cancellation);
-        await Task.Delay(_rest, _time, cancellation);
-        var after = (await SagaRates.MeasureAsync(cluster, cancellation)).Calls.Rate;
+        double full;
+        using (var cluster = await SagaCluster.StartAsync(cancellation))
+        {
+            var original = SagaProgram.Run(services: 1, callers: 1, TimeSpan.FromSeconds(1));
+            await SagaCluster.AskAsync(cluster.Program, original, cancellation);
+            await SagaCopies.AddAsync("order-0", count, cancellation);
+            await Task.Delay(_rest, _time, cancellation);
+            full = (await SagaRates.MeasureAsync(cluster, cancellation)).Calls.Rate;
+        }
+
+        // The speed of a machine can change during the long time that the copies take.
+        using var empty = await SagaCluster.StartAsync(cancellation);
+        var fresh = (await SagaRates.MeasureAsync(empty, cancellation)).Calls.Rate;
         return
         [
-            new("Sagas per second in a new cluster", before, 0, string.Empty) { IsMinimum = true },
-            new($"Sagas per second with {TextOf(count)} finished ones", after, 0.8 * before, string.Empty)
+            new("Sagas per second in a new cluster", fresh, 0, string.Empty) { IsMinimum = true },
+            new($"Sagas per second with {TextOf(count)} finished ones", full, 0.8 * fresh, string.Empty)
             {
                 IsMinimum = true,
             },
