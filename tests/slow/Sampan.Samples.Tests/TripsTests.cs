@@ -8,10 +8,10 @@ namespace Sampan.Samples.Tests;
 public sealed class TripsTests(SamplePackages packages)
 {
     [Fact]
-    public async Task An_approved_trip_is_paid_and_a_rejected_one_is_canceled()
+    public async Task Trips_payouts_and_subscriptions_end_as_their_tests_expect()
     {
         using var tests = new ChildProcess("dotnet", "test", $"{packages.ProgramOf("Trips/Trips.Tests")}.dll");
         Assert.True(await tests.EndAsync() == 0, tests.Output);
-        Assert.Matches("Passed: +2,", tests.Output);
+        Assert.Matches("Passed: +4,", tests.Output);
     }
 }
