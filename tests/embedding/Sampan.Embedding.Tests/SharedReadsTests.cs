@@ -9,6 +9,7 @@ public sealed class SharedReadsTests : ICompletionQueue, IAsyncLifetime
 {
     private readonly Queue<ICompletion> _completions = new();
     private readonly List<(IReadRun Run, TaskCompletionSource Sending)> _sent = [];
+    private readonly string _folder = Directory.CreateTempSubdirectory("sampan-reads-").FullName;
     private readonly SharedReads _reads;
     private SampanStore _store = null!; // InitializeAsync sets it.
     private bool _hasWaitingCallers;
@@ -94,9 +95,13 @@ public sealed class SharedReadsTests : ICompletionQueue, IAsyncLifetime
     void ICompletionQueue.Enqueue(ICompletion completion) => _completions.Enqueue(completion);
 
     public async Task InitializeAsync() => _store = await SampanStore.StartAsync(
-        new SampanOptions(), groups => groups.AddGroup<Counter>(1).Command<Counter.Add>("add"));
+        new SampanOptions { DataPath = _folder }, groups => groups.AddGroup<Counter>(1).Command<Counter.Add>("add"));
 
-    public async Task DisposeAsync() => await _store.DisposeAsync();
+    public async Task DisposeAsync()
+    {
+        await _store.DisposeAsync();
+        Directory.Delete(_folder, recursive: true);
+    }
 
     private Task Send(IStateReader run)
     {
