@@ -30,7 +30,9 @@ public sealed class LargeResponseTests
         var first = _services.CallAsync("KV/Range", Range("k", "l"));
         await _services.Unread;
         var second = _services.CallAsync("KV/Range", Range("k", "l"));
-        (await _services.EndAsync(second)).IsRefused(GrpcStatusCode.ResourceExhausted, Refusal);
+        // Another thread builds the response. The time passes only with the ticks of the budget, while the call waits.
+        await _services.Time.AdvanceUntilAsync(second, TimeSpan.FromMilliseconds(100));
+        (await second).IsRefused(GrpcStatusCode.ResourceExhausted, Refusal);
         Assert.False(first.IsCompleted);
         Assert.Equal(1, (await _services.CallAsync("KV/Range", Range("small"))).As<RangeResponse>().Count);
 
