@@ -76,12 +76,16 @@ public sealed class PageTests
         await tunnel.LineAsync("listening");
 
         using var browser = new Browser($"http://localhost:{port}/ui/");
+        browser.Expect("#problems", "All parts survive 1 more failure.");
+        browser.Expect("#problems", "There are no alarms.");
+        Assert.Equal(
+            true,
+            browser.Read("performance.getEntriesByType('resource').every(one => one.name.startsWith(origin))"));
+
         browser.Read("""
             window.fetch = (real => (url, request) =>
               url.startsWith(origin) ? real(url, request) : Promise.reject(new TypeError()))(window.fetch)
             """);
-        browser.Expect("#problems", "All parts survive 1 more failure.");
-        browser.Expect("#problems", "There are no alarms.");
         await cluster.StopAsync(2);
         browser.Expect("#problems", "Member m2 does not answer.");
     }
