@@ -99,7 +99,7 @@ internal sealed class StreamClient<TState>(CommandSet<TState> commands, CommandS
         return ResultReader.Decode<TResult>(read.Answer, commands.Json);
     }
 
-    /// <summary>Returns the answer to a query, and then each different one (docs/internals/key-watches.md).</summary>
+    /// <summary>Returns the answer to a query, and then each different one (docs/internals/regions.md).</summary>
     public async IAsyncEnumerable<TResult> WatchAsync<TResult>(
         IQuery<TState, TResult> query, PollSender polls, [EnumeratorCancellation] CancellationToken cancellation)
     {

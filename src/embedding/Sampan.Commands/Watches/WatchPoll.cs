@@ -3,7 +3,7 @@ using Sampan.MultiRaft.Abstractions;
 
 namespace Sampan.Watches;
 
-/// <summary>Asks the leader of a group what has changed (docs/internals/key-watches.md).</summary>
+/// <summary>Asks the leader of a group what has changed (docs/internals/regions.md).</summary>
 /// <param name="Keys">The watched keys. A group without keys ignores them.</param>
 /// <param name="Cursor">The cursor of the previous answer.</param>
 /// <param name="Waits">Whether the leader waits up to <see cref="WaitMax"/> for a change.</param>

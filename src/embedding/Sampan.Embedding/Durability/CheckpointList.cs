@@ -7,7 +7,7 @@ using Sampan.MultiRaft.Abstractions;
 namespace Sampan.Durability;
 
 /// <summary>
-/// The files of a checkpoint, as its snapshot lists them (docs/internals/durable-states.md). The token distinguishes
+/// The files of a checkpoint, as its snapshot lists them (docs/internals/disk-format.md). The token distinguishes
 /// checkpoints at the same index, whose bytes can differ.
 /// </summary>
 internal sealed class CheckpointList(ulong token, IReadOnlyList<CheckpointFile> files)

@@ -10,7 +10,7 @@ namespace Sampan.Durability;
 
 /// <summary>
 /// Keeps an application's <see cref="IDurableState"/>: opens it, commits it together with the sessions, and opens it
-/// again after its storage has failed (docs/internals/durable-states.md).
+/// again after its storage has failed (docs/internals/embedding.md).
 /// </summary>
 internal sealed class DiskStorage<TState> : IStateStorage, IDiskStorage
     where TState : class, new()

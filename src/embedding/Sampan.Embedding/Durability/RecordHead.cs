@@ -2,7 +2,7 @@ using Sampan.Base;
 
 namespace Sampan.Durability;
 
-/// <summary>The record with the key 0 (docs/internals/durable-states.md).</summary>
+/// <summary>The record with the key 0 (docs/internals/disk-format.md).</summary>
 /// <param name="Index">The last applied index.</param>
 /// <param name="TimeTicks">The time of that entry.</param>
 /// <param name="Sessions">The sessions in format 1; null in format 2, where each has its own record.</param>

@@ -6,7 +6,7 @@ namespace Sampan.Durability;
 
 /// <summary>
 /// Converts the position, the sessions and the IDs of a group to the records that one opened state stores, and back
-/// (docs/internals/durable-states.md). Only the thread that applies commands uses it.
+/// (docs/internals/embedding.md). Only the thread that applies commands uses it.
 /// </summary>
 internal sealed class StateRecords : ISessionStorage
 {

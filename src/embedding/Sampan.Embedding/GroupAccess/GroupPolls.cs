@@ -9,7 +9,7 @@ namespace Sampan.GroupAccess;
 
 /// <summary>
 /// Answers the polls of watches for the groups that this store leads, and passes others to their leaders
-/// (docs/internals/key-watches.md). Any thread.
+/// (docs/internals/regions.md). Any thread.
 /// </summary>
 /// <remarks>
 /// Only leaders answer, because a follower cannot tell an idle group from one that has left it behind.

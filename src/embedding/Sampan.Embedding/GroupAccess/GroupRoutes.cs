@@ -9,7 +9,7 @@ namespace Sampan.GroupAccess;
 
 /// <summary>
 /// Finds the stores of groups that this store is no member of, and sends requests to them
-/// (docs/internals/many-groups.md). Any thread.
+/// (docs/internals/embedding.md). Any thread.
 /// </summary>
 internal sealed class GroupRoutes(StoreHost host, TimeSpan requestTimeout)
 {

@@ -8,7 +8,7 @@ namespace Sampan.GroupAccess;
 /// <summary>
 /// Copies the result of a read, so that it shares nothing with the state that either side can change. It copies fields,
 /// and not JSON, because a result can have any type, such as an anonymous one. Immutable objects and the caller's own
-/// ones stay the same (docs/internals/trust.md).
+/// ones stay the same (docs/internals/embedding.md).
 /// </summary>
 /// <param name="types">The types of the state.</param>
 /// <param name="captured">The objects of the caller; null to copy every object that can change.</param>

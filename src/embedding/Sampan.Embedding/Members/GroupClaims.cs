@@ -9,7 +9,7 @@ namespace Sampan.Members;
 
 /// <summary>
 /// Answers the stores that create groups. For each group, it holds the latest claim of first voters, and creates a
-/// replica only for that claim (docs/internals/many-groups.md). Forgetting a claim is always safe. Any thread.
+/// replica only for that claim (docs/internals/embedding.md). Forgetting a claim is always safe. Any thread.
 /// </summary>
 internal sealed class GroupClaims
 {

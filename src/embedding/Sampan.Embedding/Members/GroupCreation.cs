@@ -6,7 +6,7 @@ namespace Sampan.Members;
 
 /// <summary>
 /// Creates the declared groups of an embedded store. A new cluster creates them on its founders. A group that a later
-/// version declares is created on the current voters (docs/internals/many-groups.md). Any thread.
+/// version declares is created on the current voters (docs/internals/embedding.md). Any thread.
 /// </summary>
 internal sealed class GroupCreation
 {

@@ -5,7 +5,7 @@ using Sampan.MultiRaft.Abstractions;
 
 namespace Sampan.Members;
 
-/// <summary>Moves all groups of the application off a store (docs/internals/many-groups.md). Any thread.</summary>
+/// <summary>Moves all groups of the application off a store (docs/internals/embedding.md). Any thread.</summary>
 internal sealed class StoreDrain
 {
     private readonly StoreHost _host;

@@ -4,7 +4,7 @@ using Sampan.Base;
 namespace Sampan.Databases;
 
 /// <summary>
-/// The keys in the database (docs/internals/durable-states.md): 0 and the key of a record (8), or 1 and a key of the
+/// The keys in the database (docs/internals/disk-format.md): 0 and the key of a record (8), or 1 and a key of the
 /// application.
 /// </summary>
 internal static class StoredKeys

@@ -1,6 +1,6 @@
 namespace Sampan.MultiRaft.Abstractions.Writes;
 
-/// <summary>Decides when a <see cref="WriteGate"/> refuses writes. See <c>docs/internals/overload.md</c>.</summary>
+/// <summary>Decides when a <see cref="WriteGate"/> refuses writes. See <c>docs/internals/rpc.md</c>.</summary>
 internal static class OverloadRules
 {
     /// <summary>The ticks without a refusal after which an overload has ended.</summary>

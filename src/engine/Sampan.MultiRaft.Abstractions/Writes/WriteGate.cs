@@ -2,7 +2,7 @@ namespace Sampan.MultiRaft.Abstractions.Writes;
 
 /// <summary>
 /// Lets a window of writes into a store. The others wait here, where they can still be refused without an effect, and
-/// their connections take turns. Thread-safe. See <c>docs/internals/overload.md</c>.
+/// their connections take turns. Thread-safe. See <c>docs/internals/rpc.md</c>.
 /// </summary>
 /// <param name="memory">Limits the waiting writes of all gates.</param>
 /// <param name="time">The clock.</param>

@@ -6,7 +6,7 @@ namespace Sampan.MultiRaft.Groups;
 
 /// <summary>
 /// Finds commands that a member could not apply, before they are in the log. There they would stop the group on that
-/// store (docs/internals/design-decisions.md). Any thread.
+/// store (docs/internals/embedding.md). Any thread.
 /// </summary>
 internal sealed class CommandCheck
 {

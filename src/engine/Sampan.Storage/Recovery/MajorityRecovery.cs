@@ -9,7 +9,7 @@ namespace Sampan.Storage.Recovery;
 
 /// <summary>
 /// Recovers a stopped store whose groups lost their majority, so that it can continue alone or with other survivors
-/// (docs/internals/recovery.md). Only for operators who know that the other stores never return.
+/// (docs/internals/engine.md). Only for operators who know that the other stores never return.
 /// </summary>
 /// <remarks>
 /// The methods throw <see cref="StoreRefusedException"/> if the directory belongs to no store or to a running one, or

@@ -4,7 +4,7 @@ namespace Sampan.Storage.Recovery;
 
 /// <summary>
 /// How one group continues after a recovery. Each survivor computes it from the same descriptions, so all get the same
-/// result. docs/internals/recovery.md has the rules as a table.
+/// result. docs/internals/engine.md has the rules as a table.
 /// </summary>
 /// <param name="Source">The replica whose log continues.</param>
 /// <param name="Followers">The other replicas that stay. All remaining ones are deleted.</param>

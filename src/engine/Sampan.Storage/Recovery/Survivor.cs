@@ -3,7 +3,7 @@ using Sampan.Storage.Identity;
 
 namespace Sampan.Storage.Recovery;
 
-/// <summary>What the other stores of a recovery must know about a stopped store (docs/internals/recovery.md).</summary>
+/// <summary>What the other stores of a recovery must know about a stopped store (docs/internals/engine.md).</summary>
 /// <param name="Identity">The store.</param>
 /// <param name="Generation">Its recovery generation.</param>
 /// <param name="RecoveredBy">What tells its last recovery from another one with the same generation.</param>

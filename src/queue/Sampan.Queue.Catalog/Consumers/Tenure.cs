@@ -2,7 +2,7 @@ namespace Sampan.Queue.Catalog.Consumers;
 
 /// <summary>
 /// A period in which one coordinator has seen only handlers that keep records of held keys in a consumer group. Such a
-/// record counts only during its tenure. See docs/internals/held-keys.md.
+/// record counts only during its tenure. See docs/internals/services.md.
 /// </summary>
 internal static class Tenure
 {

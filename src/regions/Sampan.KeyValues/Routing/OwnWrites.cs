@@ -7,7 +7,7 @@ using Sampan.Regions.Machine.Writes;
 namespace Sampan.Routing;
 
 /// <summary>
-/// The gate of a remote client's writes (docs/internals/overload.md). Its excess would otherwise wait in the network,
+/// The gate of a remote client's writes (docs/internals/rpc.md). Its excess would otherwise wait in the network,
 /// where no member can refuse it, and where it times out with an unknown outcome. Any thread.
 /// </summary>
 internal sealed class OwnWrites(TimeSpan requestTimeout, TimeProvider time)

@@ -7,7 +7,7 @@ using Sampan.Routing;
 namespace Sampan.Watches;
 
 /// <summary>
-/// Learns which keys of a range are stale, with one poll for each region (docs/internals/key-watches.md). One caller at
+/// Learns which keys of a range are stale, with one poll for each region (docs/internals/regions.md). One caller at
 /// a time. Polls begin only within its calls, so a slow caller leaves at most one answer of each region in memory.
 /// </summary>
 /// <param name="router">Finds the regions.</param>

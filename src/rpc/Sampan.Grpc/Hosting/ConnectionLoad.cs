@@ -1,7 +1,7 @@
 namespace Sampan.Grpc.Hosting;
 
 /// <summary>
-/// The calls of one HTTP/2 connection, as a feature of its requests (docs/internals/overload.md). Thread-safe.
+/// The calls of one HTTP/2 connection, as a feature of its requests (docs/internals/rpc.md). Thread-safe.
 /// </summary>
 /// <remarks>
 /// The web server keeps a call until it has sent the response, and never reports that for a small one. So this counts

@@ -2,7 +2,7 @@ namespace Sampan.Grpc.Responses;
 
 /// <summary>
 /// Limits the memory of all responses of a server, from their reservation until their clients have accepted them, and
-/// closes stalled connections whose bytes others need. Thread-safe. See <c>docs/internals/overload.md</c>.
+/// closes stalled connections whose bytes others need. Thread-safe. See <c>docs/internals/rpc.md</c>.
 /// </summary>
 /// <param name="totalBytes">The size of the budget.</param>
 /// <param name="time">The clock.</param>

@@ -1,6 +1,6 @@
 namespace Sampan.Grpc.Responses;
 
-/// <summary>Decides who gets bytes of a <see cref="ResponseBudget"/>. See <c>docs/internals/overload.md</c>.</summary>
+/// <summary>Decides who gets bytes of a <see cref="ResponseBudget"/>. See <c>docs/internals/rpc.md</c>.</summary>
 /// <param name="TotalBytes">The size of the budget.</param>
 internal readonly record struct ResponseRules(long TotalBytes)
 {

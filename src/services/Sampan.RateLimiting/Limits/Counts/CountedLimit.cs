@@ -5,7 +5,8 @@ using Sampan.MultiRaft.Abstractions;
 namespace Sampan.Limits.Counts;
 
 /// <summary>
-/// Gives the permits that the cluster counts: those of a window, and those of partitions. See docs/internals/quotas.md.
+/// Gives the permits that the cluster counts: those of a window, and those of partitions. See
+/// docs/internals/services.md.
 /// </summary>
 internal sealed class CountedLimit
 {
