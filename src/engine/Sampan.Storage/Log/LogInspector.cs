@@ -45,6 +45,18 @@ internal sealed class LogInspector
         return segments;
     }
 
+    /// <summary>Makes the segments durable as they are.</summary>
+    public void Sync()
+    {
+        foreach (var name in _files.List(_directory).Where(name => FileNames.TrySegment(name, out _)))
+        {
+            using var file = _files.Open(Path.Combine(_directory, name), FileOpenMode.ReadWrite);
+            file.SyncData();
+        }
+
+        _files.SyncDirectory(_directory);
+    }
+
     /// <summary>
     /// Returns the batches and sync markers of a segment, in the order of the file. Headers that belong to an earlier
     /// use of a recycled file are omitted.

@@ -58,9 +58,15 @@ internal sealed class MajorityRecovery
     /// <summary>Returns the plan of the recovery, without changing anything.</summary>
     public RecoveryPlan Look() => Read(PlanOf);
 
-    /// <summary>Describes this store for the other survivors, without changing anything.</summary>
-    public Survivor Describe() =>
-        Read((directory, groups, records) => PlannerOf(directory, groups).Describe(groups, records));
+    /// <summary>
+    /// Describes this store for the other survivors, without changing anything. It syncs the log, because the others
+    /// rely on the description, and a killed process can have left the last entries in the page cache.
+    /// </summary>
+    public Survivor Describe() => Read((directory, groups, records) =>
+    {
+        new LogInspector(_files, directory.LogPath, directory.Identity.Incarnation).Sync();
+        return PlannerOf(directory, groups).Describe(groups, records);
+    });
 
     private T Read<T>(Func<StoreDirectory, IReadOnlyList<RecoveredGroup>, IReadOnlyList<StoreRecord>, T> read)
     {

@@ -92,6 +92,22 @@ public sealed class SurvivorPlanTests
         Assert.True(disks > 20, $"{disks} disks");
     }
 
+    /// <summary>A killed member can leave the end of its log in the page cache.</summary>
+    [Fact]
+    public void A_description_is_still_true_after_a_power_cut()
+    {
+        var prng = new Prng(8);
+        CrashScript.Run(
+            _files,
+            (files, _) => DataDirectory.Write(files, log => DataDirectory.AddGroup(log, 4)),
+            (files, _) =>
+            {
+                var described = SurvivorText.Encode(new MajorityRecovery(files, DataDirectory.Folder).Describe());
+                var later = new MajorityRecovery(files.Crash(prng), DataDirectory.Folder).Describe();
+                Assert.Equal(described, SurvivorText.Encode(later));
+            });
+    }
+
     [Theory]
     [InlineData("is of cluster 00000000000000c2")]
     [InlineData("store 2 has 2 descriptions")]
