@@ -5,8 +5,8 @@ namespace Sampan.Load.Regions;
 
 /// <summary>
 /// Compares 24 regions with another one of the same cluster, alternately. The workload is RheaKV's: keys and values of
-/// 16 bytes, and nine puts for each get. Three of the regions, one for each member, show what it costs that all members
-/// lead. The 24 regions with one leader show what it costs that there are many groups.
+/// 16 bytes, and nine puts for each get. One member leads, as the cluster chooses while it has enough CPU time. The
+/// last runs show what it costs that all members lead.
 /// </summary>
 internal static class ManyRegions
 {
@@ -20,10 +20,9 @@ internal static class ManyRegions
         using var cluster = await RegionCluster.StartAsync(run, isPaused: true);
         var one = new KeySet(cluster.Store, 'a', Regions * RegionKeys, ValueBytes);
         var many = new KeySet(cluster.Store, 'b', Regions * RegionKeys, ValueBytes);
-        var three = new KeySet(cluster.Store, 'b', RegionCluster.Members * RegionKeys, ValueBytes);
         byte[][] starts = [.. Enumerable.Range(0, Regions).Select(region => many.KeyOf(region * RegionKeys))];
         await cluster.SplitAsync(starts);
-        await cluster.LeadAsync(starts, RegionCluster.Members);
+        await cluster.LeadAsync(starts, members: 1);
         foreach (var keys in (KeySet[])[one, many])
         {
             await keys.FillAsync(run.Cancellation);
@@ -31,13 +30,12 @@ internal static class ManyRegions
         }
 
         var figures = new List<Figure>();
-        foreach (var (callers, limit) in ((int, double)[])[(64, 0.5), (1024, 0.8)])
+        foreach (var (callers, limit) in ((int, double)[])[(64, 0.7), (1024, 0.9)])
         {
             var (own, other) = ($"24 regions, {callers} callers", $"1 region, {callers} callers");
             for (var i = 0; i < run.Runs; i++)
             {
                 run.Add(other, await OfAsync(one, callers));
-                run.Add($"3 regions, {callers} callers", await OfAsync(three, callers));
                 run.Add(own, await OfAsync(many, callers));
             }
 
@@ -45,12 +43,11 @@ internal static class ManyRegions
             figures.Add(new Figure($"{own}, compared with one", ratio, limit, "x") { IsMinimum = true });
         }
 
-        await cluster.LeadAsync(starts, members: 1);
-        var (together, alone) = ("24 regions with one leader, 64 callers", "1 region in the next runs, 64 callers");
+        await cluster.LeadAsync(starts, RegionCluster.Members);
         for (var i = 0; i < run.Runs; i++)
         {
-            run.Add(alone, await OfAsync(one, callers: 64));
-            run.Add(together, await OfAsync(many, callers: 64));
+            run.Add("1 region in the next runs, 64 callers", await OfAsync(one, callers: 64));
+            run.Add("24 regions with three leaders, 64 callers", await OfAsync(many, callers: 64));
         }
 
         var latency = run.Median("24 regions, 1024 callers", sample => sample.P999);

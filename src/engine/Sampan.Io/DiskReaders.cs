@@ -16,7 +16,7 @@ namespace Sampan.Io;
 /// <item>A thread that arrives, or that ends a read, checks the queue under the lock before it waits or exits.</item>
 /// </list>
 /// </remarks>
-internal sealed class DiskReaders(int threadsMax) : ICompletionQueue
+internal sealed class DiskReaders(int threadsMax, TimeProvider time) : ICompletionQueue
 {
     private static readonly TimeSpan _idleMax = TimeSpan.FromSeconds(20);
 
@@ -26,6 +26,19 @@ internal sealed class DiskReaders(int threadsMax) : ICompletionQueue
     private int _threads;
     private int _idle;
     private bool _isCalled;
+    private TimeSpan _readTime;
+
+    /// <summary>The sum of the durations of all reads that have ended.</summary>
+    public TimeSpan ReadTime
+    {
+        get
+        {
+            lock (_gate)
+            {
+                return _readTime;
+            }
+        }
+    }
 
     /// <inheritdoc/>
     public void Enqueue(ICompletion completion)
@@ -60,17 +73,21 @@ internal sealed class DiskReaders(int threadsMax) : ICompletionQueue
 
     private void Run()
     {
-        for (var isNew = true; Take(isNew) is { } read; isNew = false)
+        var lastRead = TimeSpan.Zero;
+        for (var isNew = true; Take(isNew, lastRead) is { } read; isNew = false)
         {
+            var begun = time.GetTimestamp();
             read.Complete();
+            lastRead = time.GetElapsedTime(begun);
         }
     }
 
     // Returns null if the thread must exit.
-    private ICompletion? Take(bool isNew)
+    private ICompletion? Take(bool isNew, TimeSpan lastRead)
     {
         lock (_gate)
         {
+            _readTime += lastRead;
             _isCalled &= !isNew;
             for (var isNeeded = true; _reads.Count == 0;)
             {

@@ -31,8 +31,8 @@ public sealed record PlacementOptions
     public int FreePercent { get; init; } = 10;
 
     /// <summary>
-    /// How many regions at a time get new members on a store, and how many that it leads move keys. Twice as many
-    /// replace a lost copy.
+    /// How many regions at a time get new members on a store. Twice as many replace a lost copy. Regions with the same
+    /// voters split or merge at the same time up to this number for each voter.
     /// </summary>
     public int ChangesPerStoreMax { get; init; } = 2;
 

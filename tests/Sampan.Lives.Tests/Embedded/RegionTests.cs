@@ -42,6 +42,42 @@ public sealed class RegionTests(Simulator simulator)
         },
         new PlacementOptions { SplitBytes = 1 << 20, MergeBytes = 0 }));
 
+    [Fact]
+    public Task Leaders_are_gathered_until_their_store_is_short_of_CPU_time() => simulator.RunAsync(
+        world => KeyValueCluster.Run(world, stores: 3, async cluster =>
+        {
+            var keys = cluster[2].KeyValues();
+            await keys.PutAsync("a", "1");
+            await cluster.DecideAsync(1, Goal.OfSplit(target: 0, "m"u8.ToArray()));
+            await cluster.WaitForAsync("(first) .. m", "m .. (last)");
+            await cluster.LeadAsync(2, _first);
+            await cluster.LeadAsync(3, RegionNumber.ToGroup(2));
+            await cluster.WaitAsync(state => LeadersOf(state) is [2, 3]);
+
+            world.Skip(TimeSpan.FromMinutes(10));
+            await cluster.WaitAsync(state => LeadersOf(state) is [2]);
+
+            await ReadForHalfAMinuteAsync(cpuTimePerStep: TimeSpan.Zero);
+            Assert.Equal(2UL, Assert.Single(await cluster.Placement.ReadAsync(LeadersOf)));
+
+            await ReadForHalfAMinuteAsync(cpuTimePerStep: TimeSpan.FromSeconds(5));
+            Assert.Equal(2, (await cluster.Placement.ReadAsync(LeadersOf)).Length);
+
+            async Task ReadForHalfAMinuteAsync(TimeSpan cpuTimePerStep)
+            {
+                for (var step = 0; step < 120; step++)
+                {
+                    await Task.WhenAll(
+                        Enumerable.Range(0, 100).Select(i => keys.GetAsync(i % 2 == 0 ? "a" : "x").AsTask()));
+                    cluster.ComputerOf(2).CpuTime += cpuTimePerStep;
+                    await world.PassAsync(TimeSpan.FromMilliseconds(250));
+                }
+            }
+
+            static ulong[] LeadersOf(PlacementState state) =>
+                [.. state.Regions.Values.Select(region => region.Report?.Leader ?? 0).Distinct().Order()];
+        }));
+
     /// <summary>O16. The first reports fail after 5 s, while the placement group has no leader.</summary>
     [Fact]
     public Task Stores_report_again_after_a_report_has_failed() => simulator.RunAsync(

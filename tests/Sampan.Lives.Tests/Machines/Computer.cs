@@ -25,6 +25,9 @@ internal sealed class Computer(World world, ulong number) : IWorkerAlarm, ILogge
     /// <summary>How far the system clock is ahead.</summary>
     public TimeSpan ClockError { get; set; }
 
+    /// <summary>The CPU time that the store reports.</summary>
+    public TimeSpan CpuTime { get; set; }
+
     /// <summary>How long the disk takes for a sync.</summary>
     public LatencyRange Sync
     {
@@ -89,6 +92,7 @@ internal sealed class Computer(World world, ulong number) : IWorkerAlarm, ILogge
             Time = new Clock(world, this, process),
             ReadBootTime = _ => DateTimeOffset.UnixEpoch.AddMinutes(_boots),
             Processors = world.Choose([2, 16]),
+            ReadCpuTime = () => CpuTime,
             NextRandom = world.Random.Fork().Next,
             Fit = options => options with
             {
@@ -109,7 +113,7 @@ internal sealed class Computer(World world, ulong number) : IWorkerAlarm, ILogge
                 : 0,
             CreateRunner = (_, _, _) => process.Runner,
             CreateCompletions = () => process.Completions,
-            CreateDiskReads = () => process.Completions,
+            CreateDiskReads = _ => process.Completions,
         };
     }
 

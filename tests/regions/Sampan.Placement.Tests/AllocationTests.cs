@@ -33,6 +33,47 @@ public sealed class AllocationTests
     }
 
     [Fact]
+    public void Leaders_follow_the_load_of_a_day_and_stay_in_between()
+    {
+        var cluster = new SimulatedCluster([.. Enumerable.Repeat(100 * Gibibyte, 3)]) { Capacity = 20_000 };
+        for (var i = 0UL; i < 24; i++)
+        {
+            cluster.Add(100 << 20, requests: 200, [.. new[] { i, i + 1, i + 2 }.Select(store => (store % 3) + 1)]);
+        }
+
+        Assert.Equal([24], LeadersAt(requests: 200));
+        Assert.Equal([24], LeadersAt(requests: 600));
+        Assert.Equal([8, 8, 8], LeadersAt(requests: 700));
+        Assert.Equal([8, 8, 8], LeadersAt(requests: 600));
+        Assert.Equal([24], LeadersAt(requests: 200));
+
+        int[] LeadersAt(long requests)
+        {
+            cluster.Regions.ToList().ForEach(region => region.Requests = requests);
+            cluster.Run(30);
+            var decisions = cluster.Decisions;
+            cluster.Run(130);
+            Assert.Equal(decisions, cluster.Decisions);
+            return [.. cluster.Regions.CountBy(region => region.Leader).Select(store => store.Value)];
+        }
+    }
+
+    [Fact]
+    public void Data_is_distributed_and_stays_although_leaders_are_gathered()
+    {
+        var cluster = Create(new Prng(5), regions: 70);
+        cluster.Capacity = 1_000_000;
+
+        cluster.Run(80);
+
+        var sizes = Enumerable.Range(1, 7).Select(store => cluster.BytesOf((ulong)store)).ToArray();
+        Assert.InRange(sizes.Max() / sizes.Average(), 1, 1.15);
+        var decisions = cluster.Decisions;
+        cluster.Run(40);
+        Assert.Equal(decisions, cluster.Decisions);
+    }
+
+    [Fact]
     public void Dead_and_draining_stores_end_without_replicas()
     {
         var cluster = Create(new Prng(4), regions: 40);

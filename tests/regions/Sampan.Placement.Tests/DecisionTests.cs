@@ -25,8 +25,12 @@ public sealed class DecisionTests
             var prng = new Prng(seed);
             var silence = new Dictionary<ulong, TimeSpan>();
             var placement = Draw(prng, silence);
+            var idle = placement.State.Stores.Keys.ToDictionary(store => store, _ => new StoreUsage(0, 1, false));
+            var usage = seed % 2 == 0
+                ? TestPlacement.ShortageAt(placement.Time)
+                : ClusterUsage.Unknown.After(idle, placement.State, placement.Time);
             var decisions = 0;
-            while (Find(placement, silence) is { } decision)
+            while (Find(placement, silence, usage) is { } decision)
             {
                 Check(placement.State, silence, decision, seed);
                 placement.Apply(decision);
@@ -36,9 +40,9 @@ public sealed class DecisionTests
         }
     }
 
-    private static Decide? Find(TestPlacement placement, Dictionary<ulong, TimeSpan> silence) =>
+    private static Decide? Find(TestPlacement placement, Dictionary<ulong, TimeSpan> silence, ClusterUsage usage) =>
         PlacementScheduler.FindNext(
-            new ClusterOverview(placement.State, silence, placement.Time, new PlacementOptions()));
+            new ClusterOverview(placement.State, silence, placement.Time, new PlacementOptions()) { Usage = usage });
 
     private static void Check(
         PlacementState state, Dictionary<ulong, TimeSpan> silence, Decide decision, ulong seed)

@@ -61,5 +61,8 @@ public sealed class LargeClusterTests
     };
 
     private ClusterOverview OverviewOf(PlacementState state) =>
-        new(state, new Dictionary<ulong, TimeSpan>(), _placement.Time, new PlacementOptions());
+        new(state, new Dictionary<ulong, TimeSpan>(), _placement.Time, new PlacementOptions())
+        {
+            Usage = TestPlacement.ShortageAt(_placement.Time),
+        };
 }

@@ -85,41 +85,41 @@ public sealed class SchedulerTests
         ["small region, paused"] = () => Neighbors(10, 20).Apply(new PauseDecisions(DateTimeOffset.MaxValue)),
         ["silent for long, paused"] = () =>
             Three().Silent(3, minutes: 30).Apply(new PauseDecisions(DateTimeOffset.MaxValue)),
-        ["one store has all leaders"] = () => Of(3)
+        ["one store has all leaders"] = () => Of(3).Short()
             .Region(TestPlacement.Region(1, "..m", [1, 2, 3], requests: 500))
             .Region(TestPlacement.Region(2, "m..", [1, 2, 3], requests: 700)),
-        ["store without leaders has just stopped"] = () => Of(3)
+        ["store without leaders has just stopped"] = () => Of(3).Short()
             .Region(TestPlacement.Region(1, "..m", [1, 2, 3], requests: 500))
             .Region(TestPlacement.Region(2, "m..", [1, 2, 3], requests: 700))
             .Silent(3, minutes: 1 / 60.0),
-        ["store without leaders gets a replica"] = () => Of(3)
+        ["store without leaders gets a replica"] = () => Of(3).Short()
             .Region(TestPlacement.Region(1, "..m", [1, 2, 3], requests: 500))
             .Region(TestPlacement.Region(2, "m..t", [1, 2, 3], requests: 700))
             .Region(TestPlacement.Region(3, "t..", [2, 1]))
             .Apply(Decide.For(TestPlacement.Region(3, "t..", [2, 1]), Goal.OfMembers([1, 2, 3], []), "test")),
-        ["store without leaders gets a replica, and the others differ little"] = () => Of(3)
+        ["store without leaders gets a replica, and the others differ little"] = () => Of(3).Short()
             .Region(TestPlacement.Region(1, "..m", [1, 2, 3], requests: 500))
             .Region(TestPlacement.Region(2, "m..t", [1, 2, 3], requests: 300))
             .Region(TestPlacement.Region(3, "t..", [2, 1], requests: 450))
             .Apply(Decide.For(TestPlacement.Region(3, "t..", [2, 1]), Goal.OfMembers([1, 2, 3], []), "test")),
-        ["equal regions that cannot be divided equally"] = () => Of(3)
+        ["equal regions that cannot be divided equally"] = () => Of(3).Short()
             .Region(TestPlacement.Region(1, "..g", [1, 2, 3], requests: 1020))
             .Region(TestPlacement.Region(2, "g..m", [1, 2, 3], requests: 1030))
             .Region(TestPlacement.Region(3, "m..t", [2, 1, 3], requests: 990))
             .Region(TestPlacement.Region(4, "t..", [3, 1, 2], requests: 970)),
-        ["one region has requests, the others none"] = () => Of(3)
+        ["one region has requests, the others none"] = () => Of(3).Short()
             .Region(TestPlacement.Region(1, "..g", [1, 2, 3], requests: 112))
             .Region(TestPlacement.Region(2, "g..m", [1, 2, 3]))
             .Region(TestPlacement.Region(3, "m..t", [2, 1, 3]))
             .Region(TestPlacement.Region(4, "t..", [3, 1, 2])),
-        ["one store has all idle leaders"] = () => Of(3)
+        ["one store has all idle leaders"] = () => Of(3).Short()
             .Region(TestPlacement.Region(1, "..m", [1, 2, 3]))
             .Region(TestPlacement.Region(2, "m..", [1, 2, 3])),
         ["rule after a split"] = () => Of(3)
             .Region(TestPlacement.Region(1, "..a/1/m", [1, 2, 3], mebibytes: 60))
             .Region(TestPlacement.Region(2, "a/1/m..", [2, 1, 3], mebibytes: 50))
             .Apply(new SetRule(TestPlacement.Rule(string.Empty, keepTogether: 2))),
-        ["few requests"] = () => Of(3)
+        ["few requests"] = () => Of(3).Short()
             .Region(TestPlacement.Region(1, "..h", [1, 2, 3], requests: 19))
             .Region(TestPlacement.Region(2, "h..p", [1, 2, 3], requests: 19))
             .Region(TestPlacement.Region(3, "p..t", [2, 1, 3]))

@@ -25,6 +25,9 @@ internal sealed record StoreEnvironment
     /// <summary>The number of processors.</summary>
     public int Processors { get; init; } = Environment.ProcessorCount;
 
+    /// <summary>Returns the CPU time that the process has used.</summary>
+    public Func<TimeSpan> ReadCpuTime { get; init; } = static () => Environment.CpuUsage.TotalTime;
+
     /// <summary>Returns random bits for identities and seeds.</summary>
     public Func<ulong> NextRandom { get; init; } = RandomBits.Next;
 
@@ -49,5 +52,6 @@ internal sealed record StoreEnvironment
     public Func<ICompletionQueue> CreateCompletions { get; init; } = static () => new ThreadPoolCompletionQueue();
 
     /// <summary>Creates the queue for reads that wait for the disk.</summary>
-    public Func<ICompletionQueue> CreateDiskReads { get; init; } = static () => new DiskReaders(ViewReader.ReadsAtOnce);
+    public Func<TimeProvider, ICompletionQueue> CreateDiskReads { get; init; } =
+        static time => new DiskReaders(ViewReader.ReadsAtOnce, time);
 }

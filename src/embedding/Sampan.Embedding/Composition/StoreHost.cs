@@ -37,7 +37,8 @@ internal sealed class StoreHost : IDisposable
         _events = events;
         _environment = environment;
         _time = environment.Time;
-        (_completions, _diskReads) = (environment.CreateCompletions(), environment.CreateDiskReads());
+        _completions = environment.CreateCompletions();
+        _diskReads = environment.CreateDiskReads(_time);
         Views = new ViewReader(_diskReads, _completions);
         Backups = new BackupSender(_time);
         _local = new LocalStore(options.Store.Store, declared, events, environment);
@@ -89,6 +90,12 @@ internal sealed class StoreHost : IDisposable
 
     /// <summary>The clock.</summary>
     public TimeProvider Time => _time;
+
+    /// <inheritdoc cref="StoreEnvironment.Processors"/>
+    public int Processors => _environment.Processors;
+
+    /// <inheritdoc cref="DiskReaders.ReadTime"/>
+    public TimeSpan DiskReadTime => _diskReads is DiskReaders readers ? readers.ReadTime : TimeSpan.Zero;
 
     /// <summary>Continues the callers of requests.</summary>
     public ICompletionQueue Completions => _completions;
@@ -210,6 +217,9 @@ internal sealed class StoreHost : IDisposable
                 RaftErrorCode.InvalidRequest,
                 RequestOutcome.NotApplied,
                 "The application has no key-value store. Save its groups with `sampan group save`.");
+
+    /// <inheritdoc cref="StoreEnvironment.ReadCpuTime"/>
+    public TimeSpan ReadCpuTime() => _environment.ReadCpuTime();
 
     /// <inheritdoc cref="StoreEnvironment.NextRandom"/>
     public ulong NextRandom() => _environment.NextRandom();

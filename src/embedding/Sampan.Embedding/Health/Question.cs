@@ -99,4 +99,7 @@ internal enum Question : byte
 
     /// <summary>The receiver answers the poll of a watch, if it leads the group.</summary>
     Poll = 51,
+
+    /// <summary>The receiver tells how much CPU time it has used, and how long its disk reads have taken.</summary>
+    Usage = 52,
 }

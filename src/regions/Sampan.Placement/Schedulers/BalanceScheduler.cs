@@ -4,8 +4,8 @@ using Sampan.Placement.State;
 namespace Sampan.Placement.Schedulers;
 
 /// <summary>
-/// Moves replicas from disks that are almost full, and then leaders and replicas from the store with the most load or
-/// data to the one with the least.
+/// Moves replicas from disks that are almost full, then leaders, and then replicas from the store with the most data to
+/// the one with the least. Leaders are spread only if <see cref="ClusterOverview.SpreadsLeaders"/>.
 /// </summary>
 /// <remarks>
 /// It moves only if the stores differ by more than <see cref="PlacementOptions.ImbalancePercent"/> of the mean, and if
@@ -19,9 +19,12 @@ internal static class BalanceScheduler
         var stores = overview.Stores.Where(overview.IsAnswering).ToArray();
         return stores.Length < 2
             ? null
-            : FindSpace(overview, stores) ?? FindLeader(overview, stores) ?? FindIdleLeader(overview, stores)
-                ?? FindReplica(overview, stores);
+            : FindSpace(overview, stores) ?? FindLeader(overview, stores) ?? FindReplica(overview, stores);
     }
+
+    private static Decide? FindLeader(ClusterOverview overview, StoreLoad[] stores) => overview.SpreadsLeaders
+        ? FindBusyLeader(overview, stores) ?? FindIdleLeader(overview, stores)
+        : GatherScheduler.FindNext(overview, stores);
 
     // A disk that is almost full comes before the load.
     private static Decide? FindSpace(ClusterOverview overview, StoreLoad[] stores)
@@ -44,7 +47,7 @@ internal static class BalanceScheduler
         return null;
     }
 
-    private static Decide? FindLeader(ClusterOverview overview, StoreLoad[] stores)
+    private static Decide? FindBusyLeader(ClusterOverview overview, StoreLoad[] stores)
     {
         var mean = stores.Sum(store => store.Requests) / stores.Length;
         var least = Math.Max(1, mean * overview.Options.ImbalancePercent / 100);
@@ -60,7 +63,7 @@ internal static class BalanceScheduler
             foreach (var idlest in byLoad.Reverse().Where(store => busiest.Requests - store.Requests > allowed))
             {
                 var gap = busiest.Requests - idlest.Requests;
-                if (FindBest(led.Where(region => MayLead(overview, region, idlest)), gap, least) is { } best)
+                if (FindBest(led.Where(region => overview.MayLead(region, idlest)), gap, least) is { } best)
                 {
                     return Decide.For(best, Goal.OfLeader(idlest.Id), ReasonOf(busiest, idlest));
                 }
@@ -81,7 +84,7 @@ internal static class BalanceScheduler
             {
                 var idle = overview.FreeRegions.Select(region => region.Report).FirstOrDefault(region =>
                     region.Leader == most.Id && region.HasContents && ClusterOverview.LoadOf(region) == 0
-                    && MayLead(overview, region, fewest));
+                    && overview.MayLead(region, fewest));
                 if (idle is not null)
                 {
                     var reason = overview.IsQueue
@@ -128,15 +131,16 @@ internal static class BalanceScheduler
             {
                 var movable = overview.FreeRegions.Select(region => region.Report).Where(region =>
                     KeepsLoad(region) && MayReplace(overview, region, fullest.Id, emptiest) && IsBetterAfter(region));
-                if (movable.MaxBy(region => region.Bytes) is { } largest)
+                if (movable.MaxBy(region => (region.Leader != fullest.Id, region.Bytes)) is { } largest)
                 {
                     var reason = $"{fullest.Store.Name} has {fullest.Bytes >> 20} MiB and "
                         + $"{emptiest.Store.Name} {emptiest.Bytes >> 20} MiB";
                     return Replace(overview, largest, fullest.Id, emptiest, reason);
                 }
 
-                // Data never moves against the load, or both would move the same regions for ever.
-                bool KeepsLoad(ReportedRegion region) => region.Leader != fullest.Id
+                // Data never moves against a spread load, or both would move the same regions for ever. A store with
+                // gathered leaders has only regions that it leads.
+                bool KeepsLoad(ReportedRegion region) => region.Leader != fullest.Id || !overview.SpreadsLeaders
                     || (region.Voters.Length == 1
                         && emptiest.Requests + ClusterOverview.LoadOf(region) <= fullest.Requests);
 
@@ -153,11 +157,6 @@ internal static class BalanceScheduler
 
         return null;
     }
-
-    // A store that gets replicas may still install the snapshot of this one, and clients would wait for that.
-    private static bool MayLead(ClusterOverview overview, ReportedRegion region, StoreLoad store) =>
-        store.Changes == 0 && region.Voters.Contains(store.Id)
-        && overview.AllowsLeaderOn(overview.Rules.Find(region), store.Id);
 
     // Returns the region that makes two stores most equal; null if each one would only exchange their roles. Loads
     // vary between measurements, so the other store must then have clearly less than the first one had.

@@ -110,6 +110,15 @@ internal sealed class ClusterOverview
     /// <summary>The learners of the cluster that may only be on their way to becoming voters.</summary>
     internal IReadOnlyCollection<ulong> Joining { get; init; } = [];
 
+    /// <summary>How busy the machines are.</summary>
+    internal ClusterUsage Usage { get; init; } = ClusterUsage.Unknown;
+
+    /// <summary>
+    /// Whether all stores shall lead equally much. Those of queue regions always do, because Kafka's clients transfer
+    /// all messages through the leaders.
+    /// </summary>
+    internal bool SpreadsLeaders => IsQueue || Usage.SpreadsLeaders;
+
     /// <summary>Whether at most a third of the voting stores are silent.</summary>
     internal bool MayReplaceSilent { get; }
 
@@ -178,6 +187,13 @@ internal sealed class ClusterOverview
         ? rule.AllowsLeaderIn(ZoneOf(store))
         : HasKafkaAddress(store) && (rule.AllowsLeaderIn(ZoneOf(store)) || !_stores.Exists(
             other => IsAvailable(other) && HasKafkaAddress(other.Id) && rule.AllowsLeaderIn(other.Store.Report.Zone)));
+
+    /// <summary>
+    /// Whether a store can become the leader of a region now. A store that gets replicas may still install the snapshot
+    /// of this one, and clients would wait for that.
+    /// </summary>
+    internal bool MayLead(ReportedRegion region, StoreLoad store) =>
+        store.Changes == 0 && region.Voters.Contains(store.Id) && AllowsLeaderOn(Rules.Find(region), store.Id);
 
     /// <summary>Whether Kafka's clients can connect to a store.</summary>
     internal bool HasKafkaAddress(ulong store) => Find(store)?.Store.Report.HasKafkaAddress == true;
@@ -392,7 +408,14 @@ internal sealed class ClusterOverview
         {
             leading.Requests += LoadOf(report);
             leading.Led += report.HasContents ? 1 : 0;
-            leading.Moves += goal?.Kind is GoalKind.Split or GoalKind.Merge ? 1 : 0;
+        }
+
+        if (goal?.Kind is GoalKind.Split or GoalKind.Merge)
+        {
+            foreach (var voter in report.Voters)
+            {
+                Find(voter)?.Moves += 1;
+            }
         }
     }
 

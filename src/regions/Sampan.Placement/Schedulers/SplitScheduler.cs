@@ -62,11 +62,14 @@ internal static class SplitScheduler
     }
 
     /// <summary>
-    /// Whether the store that leads a region can move more keys now. Each running store with a replica needs space for
-    /// them, because a move writes the keys again, and their old space returns later.
+    /// Whether the stores of a region can move more keys now. The limit is the same wherever the leaders are. Each
+    /// running store with a replica needs space for the keys, because a move writes them again, and their old space
+    /// returns later.
     /// </summary>
     internal static bool MayMove(ClusterOverview overview, ReportedRegion region) =>
-        overview.Find(region.Leader)?.Moves < overview.Options.ChangesPerStoreMax
+        overview.Find(region.Leader) is not null
+        && region.Voters.Max(voter => overview.Find(voter)?.Moves)
+            < overview.Options.ChangesPerStoreMax * region.Voters.Length
         && region.Voters.Concat(region.Learners).Select(overview.Find).All(store =>
             store is null || overview.IsSilent(store) || store.HasSpaceFor(region.Bytes, ReservedPercent));
 

@@ -38,7 +38,7 @@ internal sealed class StoreLoad(KnownStore store, int zone, TimeSpan silence)
     /// <summary>How many regions get new members on it.</summary>
     public int Changes { get; set; }
 
-    /// <summary>How many regions that it leads move keys.</summary>
+    /// <summary>How many regions in which it votes move keys.</summary>
     public int Moves { get; set; }
 
     /// <summary>

@@ -144,6 +144,7 @@ internal sealed class RegionStore : IDisposable
         Comparison = new RegionComparison(host, this);
         host.Questions.Answer(Question.Regions, _ => Survivors.DescribeRegions(host));
         host.Questions.Answer(Question.GivenUp, reader => GivenUpReplicas.Answer(Replicas.State, reader));
+        host.Questions.Answer(Question.Usage, _ => UsageCounters.Of(host).Encode());
         host.Questions.Answer(Question.LastEntry, host.Replicas.DescribeLastEntry);
         host.Questions.AnswerLater(Question.WholeLog, reader => host.Replicas.ApplyWholeLogAsync(new(reader.UInt64())));
         host.Questions.AnswerLater(Question.RegionHash, Comparison.AnswerAsync);
@@ -170,6 +171,7 @@ internal sealed class RegionStore : IDisposable
         Points = new RecoveryPoints(host, this, _opened.Value.Files, _opened.Value.Point);
         var agent = new RegionAgent(
             host, this, new RegionReporter(host, this, _options, queue), _requestTimeout, queue);
+        var meter = new UsageMeter(host, Replicas);
         return
         [
             StoreJob.Every(_checkInterval, "flush the keys", _ => FlushAsync(host)),
@@ -179,10 +181,12 @@ internal sealed class RegionStore : IDisposable
             StoreJob.Every(SpaceRecovery.Interval, "free the space of keys", new SpaceRecovery(this, host).CheckAsync),
             .. Comparison?.DeclareJobs(_options.ComparisonInterval) ?? [],
             Points.DeclareJob(),
+            meter.DeclareJob(),
             StoreJob.AsLeader(host, RegionNumber.Placement, "decide on regions", term =>
                 new PlacementLeader(host, _options.Placement, Goals, term)
                 {
                     Silence = agent.Silence,
+                    Usage = () => meter.Usage,
                     Queue = queue,
                     Store = this,
                 }.LeadAsync()),

@@ -8,6 +8,7 @@ namespace Sampan.Placement.Tests.Fixture;
 internal sealed class SchedulerCase
 {
     private readonly Dictionary<ulong, TimeSpan> _silence = [];
+    private ClusterUsage _usage = ClusterUsage.Unknown;
 
     /// <summary>The placement group.</summary>
     public TestPlacement Placement { get; } = new();
@@ -33,6 +34,21 @@ internal sealed class SchedulerCase
         return this;
     }
 
+    /// <summary>Measures the stores, in the order of their IDs.</summary>
+    public SchedulerCase Measured(params StoreUsage[] stores)
+    {
+        var measured = stores.Index().ToDictionary(store => (ulong)store.Index + 1, store => store.Item);
+        _usage = _usage.After(measured, Placement.State, Placement.Time);
+        return this;
+    }
+
+    /// <summary>Makes the schedulers remember that a store was short of CPU time.</summary>
+    public SchedulerCase Short()
+    {
+        _usage = TestPlacement.ShortageAt(Placement.Time);
+        return this;
+    }
+
     /// <summary>Applies a command.</summary>
     public SchedulerCase Apply<TResult>(ICommand<PlacementState, TResult> command)
     {
@@ -41,7 +57,8 @@ internal sealed class SchedulerCase
     }
 
     /// <summary>What the schedulers see.</summary>
-    public ClusterOverview Overview => new(Placement.State, _silence, Placement.Time, new PlacementOptions());
+    public ClusterOverview Overview =>
+        new(Placement.State, _silence, Placement.Time, new PlacementOptions()) { Usage = _usage };
 
     /// <summary>What the schedulers see of the queue regions.</summary>
     public ClusterOverview Queue =>

@@ -33,6 +33,7 @@ internal sealed class SimulatedCluster
     private readonly HashSet<ulong> _lagging = [];
     private PlacementState _before = new();
     private ulong _lastReplica;
+    private ClusterUsage _usage = ClusterUsage.Unknown;
 
     /// <summary>Creates stores with disks of these sizes.</summary>
     public SimulatedCluster(params long[] diskBytes)
@@ -51,6 +52,9 @@ internal sealed class SimulatedCluster
 
     /// <summary>How much each region grows in a round.</summary>
     public long GrowthBytes { get; set; }
+
+    /// <summary>How many requests per second use all CPU time of a store.</summary>
+    public long Capacity { get; set; } = 1_000;
 
     /// <summary>Draws reports that are late, and stores that see an old state; null for none.</summary>
     public Prng? Faults { get; set; }
@@ -134,6 +138,7 @@ internal sealed class SimulatedCluster
     /// <summary>Elects another placement leader, which has not measured any silence yet.</summary>
     public void ChangePlacementLeader()
     {
+        _usage = ClusterUsage.Unknown;
         foreach (var store in _silence.Keys.ToArray())
         {
             _silence[store] = TimeSpan.Zero;
@@ -294,9 +299,15 @@ internal sealed class SimulatedCluster
 
     private void Decide()
     {
+        var measured = _disks.Keys.Where(IsRunning).ToDictionary(
+            store => store, store => new StoreUsage((double)RequestsOf(store) / Capacity, Cores: 1, IsDiskBusy: false));
+        _usage = _usage.After(measured, State, _placement.Time);
         for (var decisions = 0; decisions < 20; decisions++)
         {
-            var overview = new ClusterOverview(State, _silence, _placement.Time, new PlacementOptions());
+            var overview = new ClusterOverview(State, _silence, _placement.Time, new PlacementOptions())
+            {
+                Usage = _usage,
+            };
             var queue = State.HasQueue
                 ? new ClusterOverview(State, _silence, _placement.Time, new PlacementOptions(), isQueue: true)
                 : null;

@@ -3,6 +3,7 @@ using Sampan.Base;
 using Sampan.Model;
 using Sampan.Placement.Commands;
 using Sampan.Placement.Rules;
+using Sampan.Placement.Schedulers;
 using Sampan.Placement.State;
 
 namespace Sampan.Placement.Tests.Fixture;
@@ -79,6 +80,14 @@ internal sealed class TestPlacement
         return KeyBounds.Of(parts[1].Length == 0
             ? KeyRange.From(Encoding.UTF8.GetBytes(parts[0]))
             : KeyRange.Between(Encoding.UTF8.GetBytes(parts[0]), Encoding.UTF8.GetBytes(parts[1])));
+    }
+
+    /// <summary>Returns a usage after which the schedulers spread the leaders.</summary>
+    public static ClusterUsage ShortageAt(DateTimeOffset time)
+    {
+        var busy = new TestPlacement().Stores(string.Empty).Region(Region(1, "..", [1], requests: 1_000));
+        var measured = new Dictionary<ulong, StoreUsage> { [1] = new(BusyCores: 1, Cores: 1, IsDiskBusy: false) };
+        return ClusterUsage.Unknown.After(measured, busy.State, time);
     }
 
     /// <summary>Describes a rule.</summary>

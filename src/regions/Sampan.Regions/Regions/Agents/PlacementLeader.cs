@@ -31,6 +31,9 @@ internal sealed class PlacementLeader(StoreHost host, PlacementOptions options, 
     /// <summary>How long this store has not heard from the others.</summary>
     public StoreSilence Silence { get; init; } = new(host);
 
+    /// <summary>Returns how busy the machines are.</summary>
+    public Func<ClusterUsage> Usage { get; init; } = static () => ClusterUsage.Unknown;
+
     /// <summary>The message queue of this store; null if it has none.</summary>
     public IPlacedQueue? Queue { get; init; }
 
@@ -87,7 +90,7 @@ internal sealed class PlacementLeader(StoreHost host, PlacementOptions options, 
     {
         var state = await new PlacementPart(window.Regions).ReadAsync(placement, term.Ended).ConfigureAwait(false);
         var overview = new ClusterOverview(state, Silence.Measure(state).Keys, host.Time.GetUtcNow(), options)
-        { Joining = FindJoining(state) };
+        { Joining = FindJoining(state), Usage = Usage() };
         if (state.Rescue > 0 || PlacementScheduler.FindNext(window.Complete(overview)) is not { } decision)
         {
             return false;
@@ -111,7 +114,7 @@ internal sealed class PlacementLeader(StoreHost host, PlacementOptions options, 
         var (time, hasKeys) = (host.Time.GetUtcNow(), RegionReplicas.HasKeys(state, host));
         var joining = FindJoining(state);
         var silence = Silence.Measure(state);
-        var overview = new ClusterOverview(state, silence.Keys, time, options) { Joining = joining };
+        var overview = new ClusterOverview(state, silence.Keys, time, options) { Joining = joining, Usage = Usage() };
         var queue = state.HasQueue
             ? new ClusterOverview(state, silence.Queue, time, options, isQueue: true) { Joining = joining }
             : null;
