@@ -217,6 +217,16 @@ public sealed class StateGuardTests
     }
 
     [Fact]
+    public void A_change_at_the_end_of_a_large_state_is_noticed()
+    {
+        var all = Enumerable.Range(0, 100_000).Select(number => $"{number}").Append("tea").Append("TEA");
+        var counts = new Counts();
+        all.ToList().ForEach(name => counts.All[name] = 1);
+        Assert.Throws<InvalidDataException>(() => ReportsOf<Merged>(SnapshotOf(counts)));
+        Assert.Empty(ReportsOf<Counts>(SnapshotOf(counts)));
+    }
+
+    [Fact]
     public void A_collection_that_merges_stored_keys_is_noticed()
     {
         var snapshot = SnapshotOf(new Counts { All = { ["tea"] = 1, ["TEA"] = 2 } });

@@ -30,14 +30,20 @@ internal sealed class JsonImage(long bytesMax = long.MaxValue) : IBufferWriter<b
         var image = new JsonImage(bytesMax);
         try
         {
-            using var writer = new Utf8JsonWriter(image, _writing);
-            JsonSerializer.Serialize(writer, state, type);
+            Write(image, state, type);
             return image;
         }
         catch (OperationCanceledException) when (image.LengthBytes > bytesMax)
         {
             return null;
         }
+    }
+
+    /// <summary>Writes the JSON of a state.</summary>
+    public static void Write<TState>(IBufferWriter<byte> target, TState state, JsonTypeInfo<TState> type)
+    {
+        using var writer = new Utf8JsonWriter(target, _writing);
+        JsonSerializer.Serialize(writer, state, type);
     }
 
     /// <summary>Returns a reader of JSON that is nested as deeply as a state may be.</summary>

@@ -67,7 +67,11 @@ internal sealed class SnapshotLoader<TState>(
         var isKept =
             json.Length <= (keeper.KeepsHistory ? StateKeeper<TState>.CopyBytes : StateKeeper<TState>.SmallBytes);
         keeper.Begin(isKept ? new(json.ToArray()) { Layout = notes.Layout } : null, json.Length, wasInexact: false);
-        return (keeper.Load(json, notes.Layout.Span), history is { CommandBytes: > 0 } ? null : stored, false);
+        var state = keeper.Load(json, notes.Layout.Span);
+
+        // Equal JSON has an equal digest, and comparing it needs neither a second image nor a scan.
+        var needsDigest = history is not { CommandBytes: > 0 } && !JsonMatch.IsExact(state, commands.StateJson, json);
+        return (state, needsDigest ? stored : null, false);
     }
 
     private TState? TryReplay(CommandHistory history, StateDigest stored)
