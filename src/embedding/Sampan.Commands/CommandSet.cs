@@ -45,7 +45,7 @@ public sealed class CommandSet<TState>
     [RequiresUnreferencedCode("Trimmed programs pass a source-generated JsonSerializerContext.")]
     [RequiresDynamicCode("Programs that are compiled ahead of time pass a source-generated JsonSerializerContext.")]
     public CommandSet()
-        : this(JsonContract.OfReflection())
+        : this(JsonContract.OfReflection(), hasPlainResolver: true)
     {
     }
 
@@ -57,7 +57,7 @@ public sealed class CommandSet<TState>
     /// commands, the queries and all results.
     /// </param>
     public CommandSet(IJsonTypeInfoResolver types)
-        : this(JsonContract.Of(types))
+        : this(JsonContract.Of(types), GeneratedRules.IsPlain(types))
     {
     }
 
@@ -78,11 +78,13 @@ public sealed class CommandSet<TState>
         }
     }
 
-    private CommandSet(JsonSerializerOptions json)
+    private CommandSet(JsonSerializerOptions json, bool hasPlainResolver)
     {
         _contract = json;
-        _requests = new ValueWriter(json);
-        _results = new(() => json.Converters.Count == 0 ? _requests : new(JsonContract.WithEnumNumbers(json)));
+        _requests = new ValueWriter(json) { HasPlainResolver = hasPlainResolver };
+        _results = new(() => json.Converters.Count == 0
+            ? _requests
+            : new(JsonContract.WithEnumNumbers(json)) { HasPlainResolver = hasPlainResolver });
         _state = new(DescribeState);
         _nulls = new NullCheck(Json);
         if (!IsDurable)
@@ -102,6 +104,9 @@ public sealed class CommandSet<TState>
 
     /// <summary>What a snapshot notes about the types of the state.</summary>
     internal byte[] TypeNotes => field ??= [.. EnumTable.Encode(StateJson), .. InitialValues.Encode(StateJson)];
+
+    /// <summary>Writes commands and queries. Its settings read results.</summary>
+    internal ValueWriter Requests => _requests;
 
     /// <summary>Writes results. Their enums are numbers, because a replay must give the recorded bytes.</summary>
     internal ValueWriter Results => _results.Value;
@@ -148,9 +153,11 @@ public sealed class CommandSet<TState>
         var type = Find(command.GetType(), nameof(Command));
         // Before the serializer reads properties that are computed from others.
         Check(command);
-        var json = _requests.Write(command, type.Json.Type, refusesLoss);
-        Check(JsonSerializer.Deserialize(json, type.Json) as IStateCommand<TState>);
-        return RequestFormat.EncodeCommand(type, json);
+        var checkedType = _requests.Describe(type.Json.Type, refusesLoss);
+        var bytes = type.Generated?.TryWrite(type.Header.Span, command)
+            ?? RequestFormat.EncodeCommand(type, JsonSerializer.SerializeToUtf8Bytes(command, checkedType));
+        Check(type.Read(bytes.Span[type.Header.Length..]) as IStateCommand<TState>);
+        return bytes;
 
         void Check(IStateCommand<TState>? checkedCommand)
         {
@@ -243,7 +250,11 @@ public sealed class CommandSet<TState>
         }
 
         ContractCheck.OfRequest(_contract, type, isCommand);
-        var stored = new StoredType(bytes, Json.GetTypeInfo(type), isCommand) { Contract = _contract };
+        var stored = new StoredType(bytes, Json.GetTypeInfo(type), isCommand)
+        {
+            Contract = _contract,
+            HasPlainResolver = _requests.HasPlainResolver,
+        };
         _all.Add(stored);
         _byType.Add(type, stored);
     }

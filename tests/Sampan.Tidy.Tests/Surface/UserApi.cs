@@ -17,7 +17,7 @@ internal static class UserApi
     [
         "StoreBuilder", "StoreParts", "PeerTransport", "OsFileSystem", "FileSystemException", "WorkerThreadRunner",
         "IStateMachine", "IDurableStateMachine", "IAnswer", "ICommandCatalog", "IRaftGroup", "IGroupDirectory",
-        "GroupClient", "StateSimulation",
+        "GroupClient", "StateSimulation", "GeneratedJsonAttribute",
     ];
 
     private static readonly ApiTypes _types = new(Checkout.Files.Where(file => file.SourceProject is not null));

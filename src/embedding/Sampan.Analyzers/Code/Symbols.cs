@@ -45,6 +45,15 @@ internal static class Symbols
         }
     }
 
+    /// <summary>Returns the type and then the types in which it is nested.</summary>
+    public static IEnumerable<INamedTypeSymbol> WithContainers(this INamedTypeSymbol type)
+    {
+        for (var next = type; next is not null; next = next.ContainingType)
+        {
+            yield return next;
+        }
+    }
+
     public static IEnumerable<INamedTypeSymbol> WithSupertypes(this ITypeSymbol type) =>
         type.WithBases().Concat(type.AllInterfaces);
 

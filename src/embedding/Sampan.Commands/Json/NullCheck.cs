@@ -39,7 +39,7 @@ internal sealed class NullCheck(JsonSerializerOptions json)
     private string? FindInMembers<TValue>(TValue value)
         where TValue : notnull
     {
-        foreach (var member in _members.GetOrAdd(value.GetType(), MembersOf))
+        foreach (var member in _members.GetOrAdd(value.GetType(), static (type, own) => own.MembersOf(type), this))
         {
             var found = member.Get(value) is { } content && !JsonContract.IsUnset(content)
                 ? FindIn(content, member.Type, member.Declared)

@@ -7,6 +7,19 @@ namespace Sampan.Json;
 /// <summary>Decodes what <see cref="ResultWriter"/> has written.</summary>
 internal static class ResultReader
 {
+    /// <summary>Returns the value of a command's result, or throws what its caller gets instead.</summary>
+    public static TResult Decode<TResult>(ReadOnlyMemory<byte> result, ValueWriter values)
+    {
+        if (result.Span is [(byte)ResultKind.Value, .. { IsEmpty: false } json]
+            && PlainTokens.Read(json, out TResult? value) == json.Length && value is not null
+            && values.AllowsPlainTokens<TResult>())
+        {
+            return value;
+        }
+
+        return Decode<TResult>(result, values.Json);
+    }
+
     /// <summary>Returns the value of a result, or throws what its caller gets instead.</summary>
     public static TResult Decode<TResult>(ReadOnlyMemory<byte> result, JsonSerializerOptions json)
     {

@@ -11,7 +11,7 @@ internal sealed class ResultWriter(ValueWriter values)
     /// <summary>Whether a result is refused if its JSON would lose a part of it.</summary>
     public bool RefusesLoss { get; set; }
 
-    /// <summary>The last result. The array is not used again.</summary>
+    /// <summary>The last result. The array never changes, so equal results can share it.</summary>
     public byte[] Written { get; private set; } = [];
 
     /// <summary>The declared type of the last value.</summary>
@@ -21,6 +21,11 @@ internal sealed class ResultWriter(ValueWriter values)
     public void Write<TResult>(TResult result)
     {
         LastType = typeof(TResult);
+        if (TryWritePlain(result))
+        {
+            return;
+        }
+
         try
         {
             Written = Encode(ResultKind.Value, values.Write(result, typeof(TResult), RefusesLoss));
@@ -56,5 +61,21 @@ internal sealed class ResultWriter(ValueWriter values)
         bytes[0] = (byte)kind;
         content.CopyTo(bytes.AsSpan(1));
         return bytes;
+    }
+
+    private bool TryWritePlain<TResult>(TResult result)
+    {
+        Span<byte> token = stackalloc byte[PlainTokens.BytesMax];
+        if (!PlainTokens.TryWrite(result, token, out var length) || !values.AllowsPlainTokens<TResult>())
+        {
+            return false;
+        }
+
+        if (Written.AsSpan() is not [(byte)ResultKind.Value, .. var last] || !last.SequenceEqual(token[..length]))
+        {
+            Written = Encode(ResultKind.Value, token[..length]);
+        }
+
+        return true;
     }
 }

@@ -23,6 +23,13 @@ internal sealed class ValueWriter
     /// <summary>The settings for reading, and for writing without a check.</summary>
     public JsonSerializerOptions Json { get; }
 
+    /// <summary>Whether the resolver of the types is one that <see cref="GeneratedRules"/> can judge.</summary>
+    public bool HasPlainResolver { get; init; }
+
+    /// <summary>Whether <see cref="PlainTokens"/> may stand in for the serializer.</summary>
+    // A JsonSerializerContext that lacks the type must fail, whatever the value is.
+    public bool AllowsPlainTokens<TValue>() => HasPlainResolver && Json.TryGetTypeInfo(typeof(TValue), out _);
+
     /// <summary>Returns the JSON of a value.</summary>
     /// <param name="value">The value.</param>
     /// <param name="declared">The type as which it will be read.</param>
@@ -31,13 +38,16 @@ internal sealed class ValueWriter
     /// </param>
     public byte[] Write<T>(T value, Type declared, bool refusesLoss)
     {
-        var type = refusesLoss
-            ? _checked.GetOrAdd(declared, static (one, writer) => writer.Check(one), this)
-            : Json.GetTypeInfo(declared);
+        var type = Describe(declared, refusesLoss);
         return type is JsonTypeInfo<T> exact
             ? JsonSerializer.SerializeToUtf8Bytes(value, exact)
             : JsonSerializer.SerializeToUtf8Bytes(value, type);
     }
+
+    /// <summary>Returns the JSON form of a type. Throws if <paramref name="refusesLoss"/> and it has a loss.</summary>
+    public JsonTypeInfo Describe(Type declared, bool refusesLoss) => refusesLoss
+        ? _checked.GetOrAdd(declared, static (one, writer) => writer.Check(one), this)
+        : Json.GetTypeInfo(declared);
 
     private static void Refuse(JsonTypeInfo type, string loss) =>
         throw new CommandException($"the JSON of {TypeRules.NameOf(type.Type)} loses {loss.TrimEnd('.')}");

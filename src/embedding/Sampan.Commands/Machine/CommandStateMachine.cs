@@ -228,7 +228,7 @@ internal sealed class CommandStateMachine<TState> : IStateMachine
         var type = _commands.Find(name, isCommand) ?? throw new InvalidDataException(
             $"This application has no {role} \"{Encoding.UTF8.GetString(name)}\" for {typeof(TState).Name}. Start the "
             + "store with the version that has it.");
-        return (type, JsonSerializer.Deserialize(part, type.Json));
+        return (type, type.Read(part));
     }
 
     private byte[] ResultOf(SessionPosition position)

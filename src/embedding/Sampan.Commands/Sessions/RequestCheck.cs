@@ -1,5 +1,4 @@
 using System.Text;
-using System.Text.Json;
 using Sampan.MultiRaft.Abstractions;
 
 namespace Sampan.Sessions;
@@ -71,7 +70,7 @@ internal static class RequestCheck
 
         try
         {
-            var read = JsonSerializer.Deserialize(part, type.Json);
+            var read = type.Read(part);
             var objection = isCommand ? commands.ObjectionTo(read as IStateCommand<TState>, type)
                 : read is null ? $"The JSON of the {text} is null."
                 : null;

@@ -165,14 +165,15 @@ internal sealed partial class CommandStream
     // The caller holds the lock.
     private void EnqueueEnded()
     {
-        foreach (var call in _ended)
+        if (_ended is [var only])
         {
-            _completions.Enqueue(call);
+            _completions.Enqueue(only);
         }
-
-        if (_ended.Count > 1)
+        else if (_ended.Count > 1)
         {
-            Gather();
+            _gatherings++;
+            ICompletion[] callers = [.. _ended, _endGathering];
+            _completions.Enqueue(new CompletionRun(callers, _completions));
         }
 
         _ended.Clear();

@@ -62,7 +62,7 @@ internal sealed class StreamClient<TState>(CommandSet<TState> commands, CommandS
 
     private Task<TResult> AddAsync<TResult>(Memory<byte> bytes, ulong? term, CancellationToken cancellation)
     {
-        var call = new TypedCommand<TResult>(bytes, term, commands.Json);
+        var call = new TypedCommand<TResult>(bytes, term, commands.Requests);
         stream.Add(call, cancellation);
         return call.Outcome;
     }

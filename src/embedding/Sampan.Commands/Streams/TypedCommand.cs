@@ -1,10 +1,9 @@
-using System.Text.Json;
 using Sampan.Json;
 
 namespace Sampan.Streams;
 
 /// <summary>A call whose caller awaits a typed result. The thread that continues the caller decodes it.</summary>
-internal sealed class TypedCommand<TResult>(Memory<byte> bytes, ulong? term, JsonSerializerOptions json)
+internal sealed class TypedCommand<TResult>(Memory<byte> bytes, ulong? term, ValueWriter values)
     : StreamCommand(bytes, term)
 {
     // Applications also block on the result, or await it twice. Only a task allows that.
@@ -31,7 +30,7 @@ internal sealed class TypedCommand<TResult>(Memory<byte> bytes, ulong? term, Jso
         TResult value;
         try
         {
-            value = ResultReader.Decode<TResult>(Result, json);
+            value = ResultReader.Decode<TResult>(Result, values);
         }
         catch (Exception thrown) when (UserCode.MayThrow(thrown))
         {
