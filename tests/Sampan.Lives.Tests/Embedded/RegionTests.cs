@@ -78,6 +78,31 @@ public sealed class RegionTests(Simulator simulator)
                 [.. state.Regions.Values.Select(region => region.Report?.Leader ?? 0).Distinct().Order()];
         }));
 
+    /// <summary>Otherwise both regions would pass the same keys to each other for ever.</summary>
+    [Fact]
+    public Task A_running_merge_gives_way_to_a_later_one_in_the_other_direction() => simulator.RunAsync(
+        world => KeyValueCluster.Run(world, stores: 3, async cluster =>
+        {
+            await cluster.Placement.ProposeAsync(new PauseDecisions(DateTimeOffset.MaxValue));
+            for (var key = 0; key < 400; key++)
+            {
+                await cluster[1].KeyValues().PutAsync($"{key:000}", new byte[5000]);
+            }
+
+            await cluster.DecideAsync(1, Goal.OfSplit(target: 0, "300"u8.ToArray()));
+            await cluster.WaitForAsync("(first) .. 300", "300 .. (last)");
+            await cluster.DecideAsync(1, Goal.OfMerge(2));
+            var first = await cluster.Placement.ReadAsync(state => state.LastDecision);
+            await cluster.WaitAsync(state => state.Regions[1].Report?.Keys?.ToString() != "(first) .. 300");
+
+            await cluster.DecideAsync(2, Goal.OfMerge(1));
+
+            await cluster.WaitForAsync("(first) .. (last)");
+            var failure = await cluster.Placement.ReadAsync(
+                state => state.Decisions.Single(decision => decision.Number == first).Failure);
+            Assert.StartsWith($"decision {first + 1} ", failure, StringComparison.Ordinal);
+        }));
+
     /// <summary>O16. The first reports fail after 5 s, while the placement group has no leader.</summary>
     [Fact]
     public Task Stores_report_again_after_a_report_has_failed() => simulator.RunAsync(

@@ -28,6 +28,16 @@ internal static class GoalSteps
             _ => Impossible($"the kind of the goal is {(int)goal.Kind}, which this release does not know"),
         };
 
+    /// <summary>Whether a region, or the target of its goal, has got a goal that an earlier state lacks.</summary>
+    public static bool IsOutdated(PlacementState earlier, PlacementState latest, ulong region)
+    {
+        var target = earlier.Regions.GetValueOrDefault(region)?.Goal?.Target ?? 0;
+        return HasLaterGoal(region) || HasLaterGoal(target);
+
+        bool HasLaterGoal(ulong number) =>
+            latest.Regions.GetValueOrDefault(number)?.Goal?.Decision > earlier.LastDecision;
+    }
+
     /// <summary>Finds the next step of a region without a goal.</summary>
     internal static RegionStep FindWithoutGoal(PlacementState state, PresentRegion region) => region.HasOpenMove
         ? new RegionStep { Kind = StepKind.FinishMove }

@@ -264,9 +264,10 @@ internal sealed class RegionAgent
             var isHalved = state.Regions.GetValueOrDefault(region)?.Goal is { Kind: GoalKind.Split, Key: null };
             var middle = isHalved ? _reporter.FindMiddle(RegionNumber.ToGroup(region)) : null;
             var series = new MoveSeries(_host.Time) { MiddleKey = middle };
-            while (await StepAsync(region, state, series, stopping).ConfigureAwait(false))
+            while (!GoalSteps.IsOutdated(state, _replicas.State, region)
+                && await StepAsync(region, state, series, stopping).ConfigureAwait(false))
             {
-                // Each step finds what remains.
+                // Each step finds what remains. After a later decision, the next check begins with the new state.
             }
         }
         catch (RaftException exception) when (exception.Code is RaftErrorCode.LearnerNotReady
