@@ -42,12 +42,13 @@ internal sealed class MapInspection(ShardsRun run, MapServers servers)
                 .ConfigureAwait(false));
         }
 
+        var moves = await ReadMovesAsync().ConfigureAwait(false);
         foreach (var (shard, found) in await servers.ReadStatesAsync().ConfigureAwait(false))
         {
             var state = isFixing && found.Open.Any(one => !one.IsAt(Map.Places[shard]))
                 ? await FixAsync(shard).ConfigureAwait(false)
                 : (State: found, Places: Map.Places[shard]);
-            if (FindProblem(shard, state.State, state.Places, slots) is { } problem)
+            if (FindProblem(shard, state.State, state.Places, slots, moves.GetValueOrDefault(shard)) is { } problem)
             {
                 problems.Add(problem);
             }
@@ -167,7 +168,23 @@ internal sealed class MapInspection(ShardsRun run, MapServers servers)
         _ => Map.Places[shard].Any(servers.Failures.ContainsKey) ? "unknown: no connection" : "missing",
     };
 
-    private string? FindProblem(string shard, ShardState state, string[] places, HashSet<string> slots)
+    private async Task<Dictionary<string, MoveStatus>> ReadMovesAsync()
+    {
+        try
+        {
+            var all = await MoveStatus.ReadAsync(run.Document.Cluster.Connection, run.Cancellation)
+                .ConfigureAwait(false);
+            return all.Where(move => move.IsUnfinishedIn(Map)).ToDictionary(move => move.Shard, StringComparer.Ordinal);
+        }
+        catch (EtcdException denial) when (denial.IsAccessDenied)
+        {
+            // The databases show each move, only not whether its command runs.
+            return [];
+        }
+    }
+
+    private string? FindProblem(
+        string shard, ShardState state, string[] places, HashSet<string> slots, MoveStatus? move)
     {
         var (subject, abort) = ($"Shard {shard} of {Map.Name}", $"`sampan shards abort {Map.Name} {shard}`");
         return (state.Current, state.Copies) switch
@@ -176,8 +193,7 @@ internal sealed class MapInspection(ShardsRun run, MapServers servers)
             (null, []) when state.Open is [] && places is [var only] && servers.Failures.ContainsKey(only) => null,
             (null, _) => servers.Explain(shard, state),
             (_, [var copy, ..]) =>
-                $"{subject} is {Describe(shard, state)}. If no command is running, continue with `sampan shards move "
-                + $"{Map.Name} {shard} --to {copy.Server}`, or run {abort}.",
+                $"{subject} is {Describe(shard, state)}. {MoveStatus.Advise(move, Map.Name, shard, copy.Server)}",
             ({ } open, _) when !open.IsAt(places) =>
                 $"{subject} is open on {open.Server}, and the map says {string.Join(',', places)}. If {open.Server} "
                 + $"has its newest data, `sampan shards move {Map.Name} {shard} --to {open.Server}` corrects the map.",

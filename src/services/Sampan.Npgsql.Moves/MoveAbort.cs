@@ -64,6 +64,7 @@ internal static class MoveAbort
             await run.ReachedAsync(MoveStep.CopyDeleted).ConfigureAwait(false);
         }
 
+        await MoveReport.EndAsync(run, shard).ConfigureAwait(false);
         return current;
     }
 

@@ -28,8 +28,11 @@ internal sealed class ShardMove(ShardsRun run, ShardMap map, string shard, strin
     /// <summary>Runs the move. After a failure or a cancellation, it aborts the move if the servers allow it.</summary>
     public async Task RunAsync()
     {
+        var report = new MoveReport(run, shard);
+        await using var reporting = report.ConfigureAwait(false);
+
         // Any exception needs the abort, because the shard can be closed.
-        var moving = LockAndMoveAsync();
+        var moving = LockAndMoveAsync(report);
         await moving.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (!HasFailed(moving))
         {
@@ -57,12 +60,12 @@ internal sealed class ShardMove(ShardsRun run, ShardMap map, string shard, strin
     private bool HasFailed(Task ended) =>
         ended.IsCanceled || (ended.Exception?.InnerException is { } exception && !run.IsKill(exception));
 
-    private async Task LockAndMoveAsync()
+    private async Task LockAndMoveAsync(MoveReport report)
     {
         var servers = await MapServers.ConnectAsync(run, map).ConfigureAwait(false);
         await using var closing = servers.ConfigureAwait(false);
         await servers.LockAsync(shard).ConfigureAwait(false);
-        await MoveAsync(servers).ConfigureAwait(false);
+        await MoveAsync(servers, report).ConfigureAwait(false);
         var (state, open) = await servers.ReadStateAsync(shard).ConfigureAwait(false);
         foreach (var left in state.Databases.Where(one => one.State == DatabaseState.Out && !one.IsOn(open.Server))
             .DistinctBy(one => one.Server, StringComparer.Ordinal))
@@ -82,7 +85,7 @@ internal sealed class ShardMove(ShardsRun run, ShardMap map, string shard, strin
                 + $"the shard is open. Run the move again, or `sampan shards abort {map.Name} {shard}`.";
     }
 
-    private async Task MoveAsync(MapServers servers)
+    private async Task MoveAsync(MapServers servers, MoveReport report)
     {
         _ = servers[target];
         var (state, source) = await servers.ReadStateAsync(shard).ConfigureAwait(false);
@@ -98,6 +101,7 @@ internal sealed class ShardMove(ShardsRun run, ShardMap map, string shard, strin
             await _risks.CheckAsync(servers[source.Server], servers[target], source, isOnline: true)
                 .ConfigureAwait(false);
             _hasBegun = true;
+            await report.BeginAsync(source.Server, target).ConfigureAwait(false);
             await SayAsync("continue", $"{resumed} has a subscription").ConfigureAwait(false);
             await CopyAsync(servers, source, resumed, isNew: false).ConfigureAwait(false);
             return;
@@ -131,6 +135,7 @@ internal sealed class ShardMove(ShardsRun run, ShardMap map, string shard, strin
         }
 
         _hasBegun = true;
+        await report.BeginAsync(source.Server, target).ConfigureAwait(false);
         await Replication.RemoveSourceAsync(servers[source.Server], source, run).ConfigureAwait(false);
         await DatabaseProperties.CreateAsync(servers, source, copy).ConfigureAwait(false);
         await run.ReachedAsync(MoveStep.CopyCreated).ConfigureAwait(false);
@@ -186,6 +191,7 @@ internal sealed class ShardMove(ShardsRun run, ShardMap map, string shard, strin
         await SayAsync("open", $"{open}").ConfigureAwait(false);
         await run.Document.PlaceAsync(shard, target, $"shard {shard} has moved to {target}", run.Cancellation)
             .ConfigureAwait(false);
+        await MoveReport.EndAsync(run, shard).ConfigureAwait(false);
         await run.ReachedAsync(MoveStep.Finished).ConfigureAwait(false);
         await Replication.RemoveSourceAsync(servers[source.Server], source, run).ConfigureAwait(false);
         if (used is null)

@@ -3,6 +3,7 @@ using Npgsql;
 using Sampan.Npgsql.Moves;
 using Sampan.Npgsql.Tests.Fixture;
 using Sampan.Sharding.Administration;
+using Sampan.TestSupport;
 using Sampan.TestSupport.Levels;
 
 namespace Sampan.Npgsql.Tests;
@@ -113,6 +114,27 @@ public sealed class MoveTests(Site site)
         Assert.Contains("is open on a; its move is aborted.", await map.SucceedAsync("abort", "0"));
         Assert.Equal(
             "1 0", await site.A.SqlAsync(map.Database, $"SELECT ({Count}) || ' ' || count(*) FROM pg_publication"));
+        await AssertAsync(map, onA: "000", onB: "");
+    }
+
+    [PostgresFact]
+    public async Task The_cluster_knows_whether_a_move_runs_or_was_interrupted()
+    {
+        var map = await site.CreateMapAsync();
+        await Assert.ThrowsAsync<EndOfStreamException>(() => map.MoveAsync("b", isOnline: false, async _ =>
+        {
+            Assert.NotEmpty(await map.ReadMovesAsync());
+            await Poll.UntilContainsAsync("Its command, which test started, is running.", () => map.FailAsync("check"));
+
+            // A command that has lost its lease gets another one.
+            var running = await Poll.UntilAsync(map.ReadMovesAsync, keys => keys.Length == 2);
+            await site.Cluster.RevokeLeaseAsync(running[1].Lease, default);
+            await Poll.UntilAsync(map.ReadMovesAsync, keys => keys.Length == 2);
+            throw new EndOfStreamException();
+        }));
+
+        await Poll.UntilContainsAsync("Its command, which test started, has stopped.", () => map.FailAsync("check"));
+        await map.SucceedAsync("abort", "0");
         await AssertAsync(map, onA: "000", onB: "");
     }
 
@@ -229,5 +251,6 @@ public sealed class MoveTests(Site site)
     {
         Assert.Equal((onA, onB), (await map.DatabasesAsync(site.A), await map.DatabasesAsync(site.B)));
         await map.SucceedAsync("check");
+        Assert.DoesNotContain(await map.ReadMovesAsync(), key => key.Lease == 0);
     }
 }

@@ -53,6 +53,13 @@ public sealed class TestMap(Site site, string name)
     public Task<EtcdKeys> ReadKeysAsync() =>
         site.Cluster.ReadAsync(EtcdRange.Prefix($"/sampan/config/shards-{name}/"), CancellationToken.None);
 
+    /// <summary>The keys about the map's unfinished moves, in order.</summary>
+    public async Task<EtcdKeyValue[]> ReadMovesAsync() =>
+    [
+        .. (await site.Cluster.ReadAsync(EtcdRange.Prefix($"/sampan/moves/{name}/"), CancellationToken.None))
+            .All.Values.OrderBy(key => key.Key, StringComparer.Ordinal),
+    ];
+
     /// <summary>The servers that the map names for shard 0.</summary>
     public async Task<string> PlacesAsync() =>
         string.Join(',', (await Run.Document.ReadAsync(CancellationToken.None)).Places["0"]);

@@ -13,6 +13,9 @@ internal sealed class MapDocument(ClusterAccess cluster, string name, ReleaseCac
     /// <summary>The name of the map.</summary>
     public string Name => name;
 
+    /// <summary>The cluster that stores the document.</summary>
+    public ClusterAccess Cluster => cluster;
+
     /// <summary>The name with the root of its keys, which differs between the environments of a cluster.</summary>
     public string Path => $"{cluster.Connection.Root}/{name}";
 
