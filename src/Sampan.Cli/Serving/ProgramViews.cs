@@ -8,5 +8,5 @@ namespace Sampan.Cli.Serving;
 internal static class ProgramViews
 {
     /// <summary>All views, with those that need Quartz and Npgsql.</summary>
-    public static ConsoleViews All { get; } = ConsoleViews.Standard.With([.. JobViews.All, TenantViews.List]);
+    public static ConsoleViews All { get; } = ConsoleViews.Standard.With([.. JobViews.All, .. TenantViews.All]);
 }

@@ -9,11 +9,16 @@ namespace Sampan.Operations.Documents;
 /// <remarks>
 /// The text refers to a secret by its ciphertext or its placeholder, and never by its name. The name of a list's item
 /// is its position, so after a deletion the same name belongs to another item.
+/// <para>
+/// Only a person who has a private key or knows the secret can move it. Any move without them would be open to every
+/// writer, and an application cannot tell a position from an ID: <c>Tenants:17:Key</c> could become
+/// <c>Tenants:42:Key</c>.
+/// </para>
 /// </remarks>
 internal sealed class DocumentReplacement(string document, DocumentText text)
 {
     private const string PlaceholderStart = "(secret ";
-    private const int HashBytes = 4;
+    private const int HashBytes = 4, MovedMax = 50, ItemValuesMax = 4;
 
     /// <summary>Whether secrets stay that the text lacks. A settings file usually has none.</summary>
     public bool KeepsOmittedSecrets { get; init; }
@@ -24,8 +29,41 @@ internal sealed class DocumentReplacement(string document, DocumentText text)
     /// <summary>The key of a reader. A secret is encrypted for its name, so it can move only with a key.</summary>
     public PrivateKey? Key { get; init; }
 
+    /// <summary>Finds a moved secret by its new name, if a person has encrypted it again for that name.</summary>
+    public Func<string, string?> FindReentered { get; init; } = _ => null;
+
     /// <summary>Returns a value as people may see it. A secret becomes a text that identifies it.</summary>
     public static string? Hide(string? value) => SecretValue.IsSecret(value) ? PlaceholderOf(value) : value;
+
+    /// <summary>Returns the moved secrets that a person without a key must still enter again.</summary>
+    /// <exception cref="PublishException">They are too many, or would get another reader.</exception>
+    public List<MovedSecret> FindMoved(DocumentDraft draft)
+    {
+        var known = IndexOf(draft.Secrets);
+        var moved = new List<MovedSecret>();
+        foreach (var (name, value) in text.Values)
+        {
+            if (value is null || !known.TryGetValue(value, out var secret))
+            {
+                continue;
+            }
+
+            if (HasName(secret, name) || FindReentered(name) is not null)
+            {
+                continue;
+            }
+
+            RequireSameReaders(secret, draft);
+            if (moved.Count == MovedMax)
+            {
+                throw NeedsKey(secret, name);
+            }
+
+            moved.Add(new MovedSecret(name, secret.Name, DescribeItem(name)));
+        }
+
+        return moved;
+    }
 
     /// <summary>Changes the draft.</summary>
     /// <exception cref="PublishException">A secret would be lost, or would belong to another item.</exception>
@@ -33,13 +71,7 @@ internal sealed class DocumentReplacement(string document, DocumentText text)
     {
         var before = SettingNames.Sort(draft.Values);
         var present = draft.Secrets;
-        var known = new Dictionary<string, SecretValue>(StringComparer.Ordinal);
-        foreach (var secret in EarlierSecrets.Concat(present))
-        {
-            known[secret.Identity.Stored] = secret;
-            known[PlaceholderOf(secret.Identity.Stored)] = secret;
-        }
-
+        var known = IndexOf(present);
         var mentioned = new HashSet<SecretValue>();
         draft.Values.Clear();
         draft.Shape = text.Shape;
@@ -84,26 +116,78 @@ internal sealed class DocumentReplacement(string document, DocumentText text)
 
     private static bool StandsForSecret(string? value) => SecretValue.IsSecret(value) || IsPlaceholder(value);
 
+    private static bool HasName(SecretValue secret, string name) =>
+        string.Equals(secret.Name, name, StringComparison.OrdinalIgnoreCase);
+
+    // Returns the secrets by their ciphertexts and by their placeholders.
+    private Dictionary<string, SecretValue> IndexOf(List<SecretValue> present)
+    {
+        var known = new Dictionary<string, SecretValue>(StringComparer.Ordinal);
+        foreach (var secret in EarlierSecrets.Concat(present))
+        {
+            known[secret.Identity.Stored] = secret;
+            known[PlaceholderOf(secret.Identity.Stored)] = secret;
+        }
+
+        return known;
+    }
+
+    private string DescribeItem(string name)
+    {
+        var section = name[..(name.LastIndexOf(':') + 1)];
+        var beside = DescribeValues(section);
+        return beside.Length > 0 ? beside : DescribeValues(FindItem(name) ?? section);
+    }
+
+    private string DescribeValues(string section) => PlainText.Line(string.Join(", ", text.Values
+        .Where(one => one.Key.StartsWith(section, StringComparison.OrdinalIgnoreCase) && !StandsForSecret(one.Value))
+        .Take(ItemValuesMax).Select(one => $"{one.Key[section.Length..]} = {PlainText.Name(one.Value ?? "null")}")));
+
     private void Place(SecretValue secret, string name, DocumentDraft draft)
     {
-        if (string.Equals(secret.Name, name, StringComparison.OrdinalIgnoreCase))
+        if (HasName(secret, name))
         {
             draft.Values[secret.Name] = secret.Identity.Stored;
             return;
         }
 
-        if (Key is null)
+        RequireSameReaders(secret, draft);
+        if (Key is not null)
         {
-            var keeping = FindItem(secret.Name) is null
-                ? "Keep its name"
-                : "Keep the position of its item, by writing the list as an object like {\"1\": ..., \"2\": ...}";
-            throw new PublishException(
-                $"{PlainText.Name(name)} has the secret of {PlainText.Name(secret.Name)}. A secret is encrypted for "
-                + $"its name, so it can move only with a private key. {keeping}. Or save this text, and run "
-                + $"`sampan config import {document} FILE --private-key recovery.key`.");
+            draft.SetSecret(name, secret.Require(Key));
+            return;
         }
 
-        draft.SetSecret(name, secret.Require(Key));
+        // The draft checks that the value is encrypted for this name and for all readers.
+        var reentered = FindReentered(name);
+        draft.Values[name] = SecretValue.IsSecret(reentered) ? reentered : throw NeedsKey(secret, name);
+    }
+
+    // Each writer can store the record of a reader. A move must not encrypt an existing secret for that reader.
+    private void RequireSameReaders(SecretValue secret, DocumentDraft draft)
+    {
+        if (draft.Readers.Count == 0)
+        {
+            throw DocumentDraft.NoReaders(document);
+        }
+
+        if (draft.FindExcluded(secret) is { } reader)
+        {
+            throw new PublishException(
+                $"{PlainText.Name(secret.Name)} cannot move: the reader {reader.Name} cannot decrypt it now, and could "
+                + $"after the move. Check the readers with `sampan config readers list {document}`.");
+        }
+    }
+
+    private PublishException NeedsKey(SecretValue secret, string name)
+    {
+        var keeping = FindItem(secret.Name) is null
+            ? "Keep its name"
+            : "Keep the position of its item, by writing the list as an object like {\"1\": ..., \"2\": ...}";
+        return new PublishException(
+            $"{PlainText.Name(name)} has the secret of {PlainText.Name(secret.Name)}. A secret is encrypted for "
+            + $"its name, so it can move only with a private key. {keeping}. Or save this text, and run "
+            + $"`sampan config import {document} FILE --private-key recovery.key`.");
     }
 
     private void RequireNoPlaceholder(string name, string? value, SortedDictionary<string, string?> before)

@@ -126,7 +126,12 @@ internal static class AlarmViews
         return alarm;
     }
 
-    // The text of a cause is also for emails, so it names commands. The console has buttons for them.
+    // The text of an application's own alarm stays as it is.
+    private static string TextOf(string alarm, AlarmItem cause) => PlainText.Line(
+        alarm.Split('.') is ["cluster" or "config" or "expired" or "jobs" or "messages" or "sagas" or "services", _, ..]
+            ? ControlNames.Replace(cause.Text)
+            : cause.Text);
+
     private static string? FindRemedy(string link) => link.Split('/', '?')[1] switch
     {
         "sagas" => "Show the saga",
@@ -166,7 +171,7 @@ internal static class AlarmViews
     private static JsonObject Describe(string alarm, AlarmItem cause) => new()
     {
         ["name"] = PlainText.Name(cause.Name),
-        ["text"] = PlainText.Line(cause.Text),
+        ["text"] = TextOf(alarm, cause),
         ["link"] = AlarmLinks.Of(alarm, cause.Name),
         ["remedy"] = FindRemedy(AlarmLinks.Of(alarm, cause.Name)),
     };

@@ -47,6 +47,11 @@ internal static class DocumentEdits
 
         var readers = await reader.ReadReadersAsync(request.Cancellation);
         var draft = new DocumentDraft(DocumentViews.NameOf(request), main, readers);
+        if (replacement.FindMoved(draft) is [_, ..] moved)
+        {
+            return new() { ["moved"] = Describe(DocumentViews.NameOf(request), moved, readers) };
+        }
+
         replacement.ApplyTo(draft);
         draft.Validate();
         var changes = ValueChange.Between(main.Values, draft.Values);
@@ -56,6 +61,26 @@ internal static class DocumentEdits
             ["risk"] = FindSource(request) is { } source ? RollbackPlan.FindRevival(changes, source) : null,
         };
     }
+
+    // Returns all that the browser needs to encrypt the secrets, so that no member receives them.
+    private static JsonObject Describe(string document, List<MovedSecret> moved, IEnumerable<SecretReader> readers) =>
+        new()
+        {
+            ["secrets"] = ViewFields.ListOf(moved.Select(secret => new JsonObject
+            {
+                ["name"] = secret.Name,
+                ["from"] = secret.From,
+                ["item"] = secret.Item,
+                ["place"] = SecretValue.PlaceOf(document, secret.Name),
+            })),
+            ["readers"] = ViewFields.ListOf(readers.Select(reader => new JsonObject
+            {
+                ["name"] = reader.Name,
+                ["fingerprint"] = reader.Fingerprint,
+                ["publicKey"] = reader.PublicKey,
+            })),
+            ["valueBytesMax"] = SecretLimits.ValueBytesMax,
+        };
 
     private static async Task<JsonObject> DescribeConflictAsync(
         ViewRequest request, DocumentState state, long revision, Release main)
@@ -189,6 +214,10 @@ internal static class DocumentEdits
         var text = DocumentText.Parse(request.Require("text"), "The document");
         var source = await DocumentViews.ReaderOf(request)
             .ReadReleaseAsync(FindSource(request) ?? 0, request.Cancellation);
-        return new(name, text) { EarlierSecrets = SecretValue.AllOf(name, source.Values) };
+        return new(name, text)
+        {
+            EarlierSecrets = SecretValue.AllOf(name, source.Values),
+            FindReentered = setting => request.Find($"secret:{setting}"),
+        };
     }
 }

@@ -126,7 +126,7 @@ internal static class SagaViews
         };
         if (await SagaRequests.WriteAsync(saga, repair) is { } problem)
         {
-            throw new ViewException(problem);
+            throw new ViewException(ControlNames.Replace(problem));
         }
 
         return await saga.Records.HasInstanceAsync(request.Cancellation)
@@ -146,7 +146,7 @@ internal static class SagaViews
         }
 
         var (code, line) = await new SagaRequests(request.Sagas).SignalAsync(saga, step, request.FindTyped("refusal"));
-        return code == 0 ? line : throw new ViewException(line);
+        return code == 0 ? line : throw new ViewException(ControlNames.Replace(line));
     }
 
     private static async Task<IReadOnlyList<string>> ReadNamesAsync(ViewRequest request)

@@ -19,6 +19,9 @@ internal sealed class ViewRequest(
     /// <summary>Ends the request.</summary>
     public CancellationToken Cancellation => cancellation;
 
+    /// <summary>Whether the user may read all keys with a prefix. The member logs each refused read.</summary>
+    public bool MayRead(string prefix) => user.MayRead(prefix);
+
     /// <summary>Whether the user may change all keys with a prefix.</summary>
     public bool MayWrite(string prefix) => user.MayWrite(prefix);
 }

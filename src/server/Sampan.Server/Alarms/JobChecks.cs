@@ -48,7 +48,8 @@ internal sealed class JobChecks(AlarmKeys keys, Func<CancellationToken, Task<Mvc
             waiting[keys.ItemsOf(AlarmKeys.NameOf(AlarmPrefix + name)) + Item] =
                 $"Triggers of the scheduler {PlainText.Name(name)} are due, but none of its instances runs. Start one. "
                 + "If the application has another name now, set its InstanceName to this one. "
-                + $"`sampan jobs{keys.RootOption}` lists the triggers, which you can also pause or delete.";
+                + $"`sampan jobs{keys.RootOption}` lists the triggers. You can also pause them, or delete them with "
+                + "`sampan jobs delete`.";
         }
 
         _waitingSince = waiting.Keys.ToDictionary(

@@ -198,7 +198,11 @@ internal sealed class ConsoleService(
     private ViewUser ViewUserOf(AuthUser? user, GrpcCall call)
     {
         var rights = new KeyRights(etcd.Users, member.Time);
-        return new(user?.Name ?? Anonymous, MayWrite, new ClusterStorage(member.Keys) { CheckRights = Check });
+        var keys = new ClusterStorage(member.Keys) { CheckRights = Check };
+        return new(user?.Name ?? Anonymous, MayRead, MayWrite, keys);
+
+        bool MayRead(string prefix) =>
+            user is null or { IsRoot: true } || user.Reads.Covers(KeyRange.Prefix(Encoding.UTF8.GetBytes(prefix)));
 
         bool MayWrite(string prefix) =>
             user is null or { IsRoot: true } || user.Writes.Covers(KeyRange.Prefix(Encoding.UTF8.GetBytes(prefix)));

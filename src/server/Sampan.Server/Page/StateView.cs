@@ -27,6 +27,7 @@ internal sealed class StateView(MemberCore member, EtcdPart etcd, ClusterReading
             ["level"] = LevelOf(reading.Condition),
             ["headline"] = DescribeCondition(problems),
             ["detail"] = DescribeDetail(),
+            ["readFailure"] = reading.Confirmed is null ? ConsoleService.Unavailable : null,
             ["problems"] = ViewFields.ListOf(problems.Select(Describe)),
             ["hasRegions"] = member.Host.StatusOf(RegionNumber.Placement) is not null,
             ["version"] = ProductVersion.Text,

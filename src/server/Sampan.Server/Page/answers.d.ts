@@ -22,6 +22,7 @@ interface ClusterState {
   level: Level;
   headline: string;
   detail: string;
+  readFailure: string | null;
   problems: { level: Level; text: string; advice: string }[];
   hasRegions: boolean;
   version: string;
@@ -113,6 +114,9 @@ interface DocumentState extends DocumentRow {
 
 interface DocumentText { base: number; revision: string; text: string }
 interface EditConflict extends DocumentText { author: string; changes: Changes }
+interface MovedSecret { name: string; from: string; item: string; place: string }
+interface SecretReader { name: string; fingerprint: string; publicKey: string }
+interface MovedSecrets { secrets: MovedSecret[]; readers: SecretReader[]; valueBytesMax: number }
 interface Weight { service: string; kind: string; name: string; weight: number | null; revision: string }
 
 interface Instance {
@@ -141,7 +145,8 @@ interface Views {
     service: string; name: string; labels: string; release: number; rejected: number | null; reason: string;
   }>;
   'config/list': Page<DocumentRow & { name: string }> & { mayCreate: boolean };
-  'config/preview': { conflict: EditConflict } | { conflict?: undefined; changes: Changes; risk: string | null };
+  'config/preview': { conflict: EditConflict } | { conflict?: undefined; moved: MovedSecrets }
+    | { conflict?: undefined; moved?: undefined; changes: Changes; risk: string | null };
   'config/release': { mayReturn: boolean; from: number; changes: Page<SettingChange> };
   'config/releases': Page<{ number: number; author: string; time: string; note: string }>;
   'config/rollback-plan': { revision: string; target: number; changes: Changes; risk: string | null };
@@ -169,9 +174,11 @@ interface Views {
   'sagas/show': Saga;
   'services/list': Page<Instance>;
   'services/weights': Page<Weight & { mayChange: boolean }>;
+  'tenants/interrupted': { problem: { level: Level; text: string } | null };
   'tenants/list': Page<{
-    name: string; map: string; document: string; server: string; state: string; isTenant: boolean; isMoving: boolean;
-  }>;
+    name: string; map: string; document: string; server: string; state: string; level: Level; detail: string | null;
+    isTenant: boolean;
+  }> & { hasMoves: boolean };
   'topics/list': Page<Topic>;
   'user/ranges': Page<{ start: string; end: string | null; kind: 'prefix' | 'key' | 'range' }>;
 }

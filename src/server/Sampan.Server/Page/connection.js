@@ -6,7 +6,7 @@ import { session } from './session.js';
 // The member ends a request after 30 seconds, and a reading of its state after two.
 const requestMs = 40_000;
 const stateMs = 20_000;
-const headStartMs = 2500;
+const headStartMs = 2250;
 
 /** @type {string | null} */
 let current = null;
@@ -14,7 +14,8 @@ let current = null;
 // Ends the requests to the current member when another member takes its place.
 let inUse = new AbortController();
 
-const memberUrl = () => current ?? location.origin;
+/** Returns the URL of the member that gets the requests. */
+export const memberUrl = () => current ?? location.origin;
 
 /**
  * @param {string} member
@@ -53,10 +54,11 @@ async function send(member, path, signals, request) {
  * @template {keyof Calls} Path
  * @param {Path} path
  * @param {object} request
+ * @param {AbortSignal[]} signals End the request.
  * @returns {Promise<Calls[Path]>}
  */
-export const call = (path, request) =>
-  send(memberUrl(), `/v3/${path}`, [inUse.signal, AbortSignal.timeout(requestMs)], request);
+export const call = (path, request, ...signals) =>
+  send(memberUrl(), `/v3/${path}`, [inUse.signal, AbortSignal.timeout(requestMs), ...signals], request);
 
 /**
  * Reads the state of the cluster. If the current member fails or is slow, the others are asked too, and the first one

@@ -188,6 +188,6 @@ export async function prepareDialog(read, open) {
       open(answer);
     }
   } catch (error) {
-    report(explain(error));
+    report(scope === readScope() ? explain(error) : '');
   }
 }

@@ -7,6 +7,7 @@ import { explain } from './errors.js';
 import { banner, button, buttons, field, heading, link, note, panel, section } from './parts.js';
 import { ask, readScope } from './requests.js';
 import { rolloutFields } from './rollouts.js';
+import { askForSecrets, findObstacle } from './secrets.js';
 import { changeTable } from './settings.js';
 import { textViewer } from './viewer.js';
 
@@ -111,11 +112,12 @@ class Editor {
   /**
    * @param {Draft} draft
    * @param {HTMLElement} message
+   * @param {Fields} secrets The moved secrets, encrypted for their new names.
    */
-  async #review(draft, message) {
+  async #review(draft, message, secrets = {}) {
     const scope = readScope();
     const { base, revision, text } = draft;
-    const edit = { document: this.#document, from: this.#from, base, revision, text };
+    const edit = { document: this.#document, from: this.#from, base, revision, text, ...secrets };
     update(message, h('span', { class: 'note' }, 'Loading …'));
     let preview;
     try {
@@ -133,6 +135,12 @@ class Editor {
       update(message, 'Resolve the conflict above first.');
       this.#store({ ...drafts.get(this.#key) ?? draft, conflict: preview.conflict });
       scrollTo(0, 0);
+    } else if (preview.moved) {
+      const obstacle = findObstacle(this.#document, preview.moved);
+      update(message, obstacle);
+      if (!obstacle) {
+        askForSecrets(this.#document, preview.moved, entered => this.#review(draft, message, entered));
+      }
     } else if (preview.changes.total === 0) {
       update(message, `${this.#document} already has these values.`);
     } else {

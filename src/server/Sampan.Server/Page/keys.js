@@ -2,11 +2,11 @@
 
 import { addressOf } from './address.js';
 import { endOf, fromBase64, keyOf, nameOf } from './bytes.js';
-import { call, readState } from './connection.js';
+import { readState } from './connection.js';
 import { h } from './elements.js';
 import { pagedTable, pageFields, pager } from './pager.js';
 import { code, empty, facts, field, filters, heading, link, note, panel, section, table, tabs, time } from './parts.js';
-import { ask } from './requests.js';
+import { ask, read } from './requests.js';
 import { session } from './session.js';
 import { readings } from './state.js';
 import { counted, hexId, number, seconds } from './text.js';
@@ -43,21 +43,21 @@ const kinds = new Map([
     title: 'etcd keys',
     ifEmpty: () => 'Keys appear here when a client of etcd\'s API writes them.',
     async list(start, end) {
-      const { kvs = [], count } = await call(
+      const { kvs = [], count } = await read(
         'kv/range', { key: limitOf(start), range_end: limitOf(end), limit: keysMax + 1, keys_only: true });
       return { keys: kvs.slice(0, keysMax), next: kvs.at(keysMax)?.key, count };
     },
-    read: async key => (await call('kv/range', { key })).kvs?.[0],
+    read: async key => (await read('kv/range', { key })).kvs?.[0],
   }],
   ['store', {
     title: 'Key-value store',
     ifEmpty: () => ['Keys appear here when an application writes them with the package ', code('Sampan.Client'), '.'],
     async list(start, end) {
       const request = { start: start.toBase64(), end: end.toBase64(), limit: keysMax, keys_only: true };
-      const { found = [], next } = await hasStore() ? await call('page/kv/scan', request) : {};
+      const { found = [], next } = await hasStore() ? await read('page/kv/scan', request) : {};
       return { keys: found, next };
     },
-    read: async key => await hasStore() ? (await call('page/kv/get', { key })).found : undefined,
+    read: async key => await hasStore() ? (await read('page/kv/get', { key })).found : undefined,
   }],
 ]);
 
@@ -158,14 +158,14 @@ async function showReadable(prefix = '') {
 }
 
 async function showLeases() {
-  const { leases: all = [] } = await call('lease/leases', {});
+  const { leases: all = [] } = await read('lease/leases', {});
   if (all.length === 0) {
     return empty('Leases appear here while clients of etcd\'s API have keys that expire.');
   }
 
   const skipped = Math.max(0, Math.min(Number(pageFields().page) || 0, all.length - 1));
   const ids = all.map(lease => lease.ID).sort().slice(skipped, skipped + leasesMax);
-  const rows = await Promise.all(ids.map(ID => call('lease/timetolive', { ID, keys: true })));
+  const rows = await Promise.all(ids.map(ID => read('lease/timetolive', { ID, keys: true })));
   return [
     table([
       ['Lease', one => code(hexId(one.ID))],

@@ -7,7 +7,7 @@ import { figure, series } from './graphs.js';
 import { banner, heading, link, note, panel, section } from './parts.js';
 import { ask } from './requests.js';
 import { sagaTable, sumOf } from './sagas.js';
-import { explainMissingState, findState, readings } from './state.js';
+import { explainMissingState, findInterruptedMoves, findState, readings } from './state.js';
 import { number } from './text.js';
 import { clock } from './times.js';
 
@@ -33,15 +33,18 @@ export function conditionBanners({ isBrief = false, more = '' }) {
 
   const condition = banner(state.level, state.headline, `${state.detail} ${more}`.trim());
   const urgent = state.problems.filter(problem => problem.level !== 'plain');
+  const moves = findInterruptedMoves();
+  const ofMoves = moves && banner(moves.level, link(moves.text, ['tenants'], { q: 'interrupted' }));
   if (isBrief) {
     const [first] = urgent;
-    return [state.level !== 'good' && condition, first && banner(first.level, link(first.text, []))];
+    return [state.level !== 'good' && condition, first && banner(first.level, link(first.text, [])), ofMoves];
   }
 
   /** @param {ClusterState['problems']} problems */
   const show = problems => problems.map(({ level, text, advice }) => banner(level, text, advice));
   const notes = show(state.problems.filter(problem => problem.level === 'plain'));
-  return state.level === 'good' ? [show(urgent), condition, notes] : [condition, show(urgent), notes];
+  const wrong = [show(urgent), ofMoves];
+  return state.level === 'good' ? [wrong, condition, notes] : [condition, wrong, notes];
 }
 
 /**

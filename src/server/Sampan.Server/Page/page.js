@@ -7,7 +7,7 @@ import { conditionBanners } from './overview.js';
 import { button } from './parts.js';
 import { pollView, refreshView, showsState } from './router.js';
 import { session } from './session.js';
-import { explainMissingState, findState, readings } from './state.js';
+import { explainMissingState, findInterruptedMoves, findState, readings } from './state.js';
 import { plural } from './text.js';
 import { zoneName } from './times.js';
 import { askForUser, signIn, signOut } from './users.js';
@@ -23,7 +23,7 @@ function summarize() {
 
   const { alarms } = readings();
   const known = alarms.isOutdated ? undefined : alarms.value;
-  const levels = [state.level, ...state.problems.map(problem => problem.level)];
+  const levels = [state.level, ...state.problems.map(problem => problem.level), findInterruptedMoves()?.level];
   const problemCount = levels.filter(level => level === 'bad' || level === 'warn').length;
   const counts = [problemCount > 0 && plural(problemCount, 'problem'), known?.total && plural(known.total, 'alarm')];
   const text = counts.filter(Boolean).join(', ');
@@ -55,9 +55,10 @@ function tick() {
     return;
   }
 
-  const { cluster, alarms } = readings();
+  const { cluster, alarms, moves } = readings();
   cluster.poll();
   alarms.poll();
+  moves.poll();
   pollView();
   showSummary();
   if (kindOf(alarms.error) === 'needsUser') {

@@ -22,6 +22,7 @@ export class Reading {
   #options;
   #latestRequestNumber = 0;
   #isPending = false;
+  #startedAt = 0;
   #dueAt = 0;
 
   /**
@@ -38,6 +39,11 @@ export class Reading {
     return this.value !== undefined && (this.error !== null || Date.now() > this.#dueAt + lateMs);
   }
 
+  /** How long the latest request has been without an answer; 0 if it has one. */
+  get waitedMs() {
+    return this.#isPending ? Date.now() - this.#startedAt : 0;
+  }
+
   /** Reads again if that is due. */
   poll() {
     if (!this.#isPending && Date.now() >= this.#dueAt) {
@@ -52,6 +58,7 @@ export class Reading {
     const requestNumber = ++this.#latestRequestNumber;
     const startedAt = Date.now();
     this.#isPending = true;
+    this.#startedAt = startedAt;
     const [result] = await Promise.allSettled([this.#read()]);
     if (requestNumber !== this.#latestRequestNumber) {
       return;

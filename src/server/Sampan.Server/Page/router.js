@@ -4,6 +4,7 @@ import { addressOf, readAddress } from './address.js';
 import { showAlarms } from './alarms.js';
 import { showCluster } from './cluster.js';
 import { showConfiguration } from './configuration.js';
+import { memberUrl } from './connection.js';
 import { closeDialog } from './dialog.js';
 import { find, h, update } from './elements.js';
 import { explain, kindOf } from './errors.js';
@@ -14,12 +15,14 @@ import { showMessages } from './messages.js';
 import { showOverview } from './overview.js';
 import { banner, empty, heading, link, note } from './parts.js';
 import { Reading } from './reading.js';
-import { readScope, skipped } from './requests.js';
+import { endReads, readScope, skipped } from './requests.js';
 import { showSagas } from './sagas.js';
 import { showServices, showTenants } from './services.js';
+import { findState } from './state.js';
 import { clock } from './times.js';
 import { askForUser } from './users.js';
 import { View } from './view.js';
+import { describeWait } from './waits.js';
 
 /**
  * @typedef {object} Section
@@ -73,6 +76,7 @@ class Visit {
   constructor(before) {
     this.#place = before?.path === this.path ? findPlace() : null;
     this.#isDrawn = before === null;
+    endReads();
     closeDialog();
     delete find('view').dataset.address;
     find('view').replaceChildren(heading(this.section.name));
@@ -100,13 +104,31 @@ class Visit {
     }
 
     showFailure(error);
-    showAge();
-    find('view').dataset.address = location.hash;
+    this.#settle();
     if (!this.#isDrawn && find('sign-in').hidden) {
       focus(this.#place);
     }
 
     this.#isDrawn = true;
+  }
+
+  /** Says why the answer is late, unless the view shows an error already. */
+  showWait() {
+    if (this.reading.error !== null) {
+      return;
+    }
+
+    const wait = describeWait(this.reading, findState(), memberUrl());
+    update(find('failure'), wait && banner(wait.level, wait.text));
+    if (wait) {
+      this.#settle();
+    }
+  }
+
+  // The view has its content, or says why it has none.
+  #settle() {
+    showAge();
+    find('view').dataset.address = location.hash;
   }
 }
 
@@ -168,13 +190,15 @@ export const showsState = () => currentVisit().section.showsState === true;
 
 /** Reads the view if that is due, and clears it if the user or the address has changed. */
 export function pollView() {
-  const { reading, section } = currentVisit();
+  const visit = currentVisit();
+  const { reading, section } = visit;
 
   // A list of new things does not move under the pointer.
   if (section.showsState || find('view').querySelector('.moving tbody:hover') === null) {
     reading.poll();
   }
 
+  visit.showWait();
   showAge();
 }
 

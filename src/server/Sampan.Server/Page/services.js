@@ -99,16 +99,14 @@ export async function showTenants() {
           ['Tenant or shard', one => one.isTenant ? link(one.name, ['sagas'], { tenant: one.name }) : one.name || 'none'],
           ['Map', one => link(one.map, ['configuration', one.document])],
           ['Server', one => one.server],
-          ['State', one => [
-            one.name ? badge(one.state, one.state === 'placed' ? 'plain' : 'warn') : one.state,
-            more(one.isMoving && 'If no command is running, the move was interrupted, and requests can fail.'),
-          ]],
+          ['State', one => [one.name ? badge(one.state, one.level) : one.state, more(one.detail)], 'wide'],
         ],
         keyOf: one => `${one.map}/${one.name}`,
         ifEmpty: ['Tenants appear here when a shard map of the package ', code('Sampan.Npgsql'), ' has some.'],
       }),
       answer.rows.length > 0 && note(
-        'This is what the maps say. Only the databases know whether a shard is open, or is being copied: run ',
+        !answer.hasMoves && 'You may not read the records of moves, so a move can be missing. ',
+        'The members connect to no database. To compare a map with its servers, run ',
         code('sampan shards check'), '.')),
   ];
 }

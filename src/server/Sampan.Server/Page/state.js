@@ -1,17 +1,28 @@
-// What is shown beside every view: the state of the cluster, and the alarms. Both belong to one user and one root.
+// What is shown beside every view: the cluster's state, alarms and moves. They belong to one user and one root.
 
 import { readRoot } from './address.js';
 import { readState } from './connection.js';
 import { explain } from './errors.js';
 import { Reading } from './reading.js';
-import { ask } from './requests.js';
+import { askBeside } from './requests.js';
 import { session } from './session.js';
 import { clock } from './times.js';
+
+// With the ticks of the page, that is one request in each second.
+const pauseMs = 750;
 
 /** @type {string[]} */
 let memberUrls = [];
 
-/** @type {{ viewer: string, cluster: Reading<ClusterState>, alarms: Reading<Views['alarms/list']> } | null} */
+/**
+ * @typedef {object} Readings
+ * @property {string} viewer
+ * @property {Reading<ClusterState>} cluster
+ * @property {Reading<Views['alarms/list']>} alarms
+ * @property {Reading<Views['tenants/interrupted']>} moves
+ */
+
+/** @type {Readings | null} */
 let current = null;
 
 async function readCluster() {
@@ -27,8 +38,9 @@ export function readings() {
     const onResult = () => dispatchEvent(new Event('state'));
     current = {
       viewer,
-      cluster: new Reading(readCluster, { pauseMs: 1000, isUrgent: true, onResult }),
-      alarms: new Reading(() => ask('alarms/list'), { onResult }),
+      cluster: new Reading(readCluster, { pauseMs, isUrgent: true, onResult }),
+      alarms: new Reading(() => askBeside('alarms/list'), { onResult }),
+      moves: new Reading(() => askBeside('tenants/interrupted'), { pauseMs, onResult }),
     };
   }
 
@@ -39,6 +51,12 @@ export function readings() {
 export function findState() {
   const { cluster } = readings();
   return cluster.isOutdated ? undefined : cluster.value;
+}
+
+/** Returns what the member has just stated about interrupted moves of shards, if there are any. */
+export function findInterruptedMoves() {
+  const { moves } = readings();
+  return moves.isOutdated ? undefined : moves.value?.problem;
 }
 
 /** Says why there is no current state; null while the first one is still being read. */

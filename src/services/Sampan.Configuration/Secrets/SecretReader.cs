@@ -25,6 +25,9 @@ internal sealed class SecretReader
     /// <summary>Identifies the key. The matching <see cref="PrivateKey"/> has the same fingerprint.</summary>
     public string Fingerprint { get; }
 
+    /// <summary>The key as a SubjectPublicKeyInfo in Base64.</summary>
+    public string PublicKey => Convert.ToBase64String(_publicKey);
+
     /// <summary>Reads a public key file. The reader is named after the file; see <see cref="NameOf"/>.</summary>
     /// <exception cref="SecretException">The file or its name cannot be used.</exception>
     public static SecretReader Load(string path)
@@ -114,7 +117,7 @@ internal sealed class SecretReader
 
     /// <summary>Returns the value to store, which <see cref="Read"/> reads.</summary>
     public string ToJson() => JsonSerializer.Serialize(
-        new ReaderRecord { Format = ReaderRecord.CurrentFormat, PublicKey = Convert.ToBase64String(_publicKey) },
+        new ReaderRecord { Format = ReaderRecord.CurrentFormat, PublicKey = PublicKey },
         DocumentJson.Readable.ReaderRecord);
 
     /// <summary>Encrypts the AES key of one value.</summary>

@@ -76,7 +76,10 @@ internal sealed class SecretValue(string document, string name, string stored)
             ? $"it is not encrypted for the key {key.Fingerprint}; see `sampan config readers list {document}`."
             : $"it was changed or copied; set it again with `sampan config set {document} --secret NAME`."));
 
-    // Case does not matter in names. Only ASCII is folded, because the result must be the same in every runtime.
-    private static string PlaceOf(string document, string name) => $"sampan/config/{Format}/{document}/"
+    /// <summary>
+    /// Returns the text that is authenticated with a value. Case does not matter in names. Only ASCII is folded,
+    /// because the result must be the same in every runtime.
+    /// </summary>
+    public static string PlaceOf(string document, string name) => $"sampan/config/{Format}/{document}/"
         + string.Concat(name.Select(letter => char.IsAscii(letter) ? char.ToLowerInvariant(letter) : letter));
 }

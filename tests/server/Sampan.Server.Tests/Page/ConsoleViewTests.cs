@@ -1,12 +1,15 @@
 using System.Net;
 using System.Net.Http.Json;
+using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json.Nodes;
 using Google.Protobuf;
 using Sampan.Earlier;
+using Sampan.Operations.Views;
 using Sampan.Persistence;
 using Sampan.Protocol.Etcd;
 using Sampan.Records;
+using Sampan.Secrets;
 using Sampan.TestClusters;
 
 namespace Sampan.Server.Tests.Page;
@@ -137,6 +140,7 @@ public sealed class ConsoleViewTests : IAsyncLifetime, IAsyncDisposable
     [Fact]
     public async Task A_secret_is_never_shown_and_never_passes_to_another_item()
     {
+        await AddReaderAsync("till");
         await _store.PutAsync("/sampan/config/shop/current", """{"release":1,"last":1}""");
         await _store.PutAsync("/sampan/config/shop/releases/1", """
             {"values":{"B:0:Url":"a","B:0:Key":"jwe:{cipher-a}","B:1:Url":"b","B:1:Key":"jwe:{cipher-b}"}}
@@ -165,6 +169,35 @@ public sealed class ConsoleViewTests : IAsyncLifetime, IAsyncDisposable
             """{"B:1:Key":"jwe:{cipher-b}","B:1:Url":"b"}""",
             JsonNode.Parse((await _store.GetAsync("/sampan/config/shop/releases/2"))!)!["values"]!.ToJsonString());
     }
+
+    [Fact]
+    public async Task A_moved_secret_must_be_encrypted_for_its_new_name_and_gets_no_new_reader()
+    {
+        SecretReader[] readers = [await AddReaderAsync("till")];
+        var stored = SecretValue.Encrypt("shop", "B:1:Key", "pin", readers);
+        await PublishAsync(new JsonObject { ["B:1:Key"] = stored }.ToJsonString());
+        var edit = await EditAsync($"{(await AskAsync("config/text", "document=shop"))["text"]}".Replace(
+            "B:1:Key", "B:0:Key", StringComparison.Ordinal));
+        var asked = (await AskAsync("config/preview", edit))["moved"]!["secrets"]![0]!;
+        Assert.Equal(("B:1:Key", "sampan/config/1/shop/b:0:key"), ($"{asked["from"]}", $"{asked["place"]}"));
+
+        await RefuseAsync("has the secret of", "config/publish", [.. edit, "secret:B:0:Key=pin"]);
+        await RefuseAsync("for another name", "config/publish", [.. edit, $"secret:B:0:Key={stored}"]);
+
+        var again = SecretValue.Encrypt("shop", "B:0:Key", "pin", [.. readers, await AddReaderAsync("spy")]);
+        await RefuseAsync("the reader spy cannot decrypt it now", "config/preview", edit);
+        await RefuseAsync("the reader spy cannot", "config/publish", [.. edit, $"secret:B:0:Key={again}"]);
+    }
+
+    [Theory]
+    [InlineData("Details: `sampan sagas order 1 --root /a`", "Details: the page of the saga")]
+    [InlineData("Start one. `sampan sagas --root /a` lists them.", "Start one. The view Sagas lists them.")]
+    [InlineData("Or `undo`. If not: `refuse`", "Or select Undo. If not: select Refuse")]
+    [InlineData("Then use `sampan sagas resolve` with --result.", "Then select Resolve, and enter the result.")]
+    [InlineData("Run `sampan jobs resume`; else `sampan jobs delete`.", "Select Resume; else `sampan jobs delete`.")]
+    [InlineData("Or run `sampan alarms end services.a`.", "Or select End.")]
+    public void A_command_becomes_the_control_that_the_console_has_for_it(string text, string shown) =>
+        Assert.Equal(shown, ControlNames.Replace(text));
 
     [Fact]
     public async Task A_rollout_must_select_an_instance_and_a_rejected_release_is_not_offered_again()
@@ -296,6 +329,14 @@ public sealed class ConsoleViewTests : IAsyncLifetime, IAsyncDisposable
         $"action={action}", "reason=a", "name=order", "id=1", $"revision={shown["revision"]}",
         $"actionId={Guid.NewGuid():N}",
     ];
+
+    private async Task<SecretReader> AddReaderAsync(string name)
+    {
+        using var key = RSA.Create(SecretLimits.KeyBitsMin);
+        var reader = new SecretReader(name, key);
+        await _store.PutAsync($"/sampan/config/shop/readers/{name}", reader.ToJson());
+        return reader;
+    }
 
     private async Task MoveAsync(string saga)
     {

@@ -122,6 +122,7 @@ internal sealed class Browser : IDisposable
           }
 
           window.fetch = real;
+          window.heldSignal = request.signal;
           await Promise.all([real(url, request), loss.promise]);
           throw new TypeError('The connection is lost.');
         };

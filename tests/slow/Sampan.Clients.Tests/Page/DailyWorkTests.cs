@@ -170,6 +170,7 @@ public sealed class DailyWorkTests
     {
         browser.Open("/alarms/sagas.order.pay");
         browser.ExpectView("The bank is down.");
+        Assert.DoesNotContain("`sampan", browser.TextOf("main"), StringComparison.Ordinal);
         browser.Press("refused");
         browser.ExpectView("pay needs attention.");
         browser.Press("Refuse");

@@ -168,6 +168,7 @@ public sealed class PageTests
         // The alarm of the dead letters leads to them.
         browser.UseDarkTelephone();
         browser.Press("Overview");
+        browser.Expect("main", "The page of the dead letters shows them. After a repair: select Retry");
         browser.Press("messages.orders.a");
         browser.ExpectView("The handler has failed.\nboom");
         browser.Press("Retry b at 0/1");

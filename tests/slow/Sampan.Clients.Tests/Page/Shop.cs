@@ -67,10 +67,10 @@ internal sealed class Shop : IAsyncDisposable
     public Task BorrowAsync(string id) =>
         _app.Services.GetRequiredService<Saga<Loan>>().StartAsync(new Loan(100), id, CancellationToken.None);
 
-    public async Task ScheduleExportAsync(string bank)
+    public async Task ScheduleExportAsync(string bank, string trigger = "yearly")
     {
         var scheduler = await _app.Services.GetRequiredService<ISchedulerFactory>().GetScheduler();
-        await scheduler.ScheduleJob(TriggerBuilder.Create().WithIdentity("yearly").ForJob("export")
+        await scheduler.ScheduleJob(TriggerBuilder.Create().WithIdentity(trigger).ForJob("export")
             .UsingJobData("bank", bank).StartNow()
             .WithSchedule(SimpleScheduleBuilder.Create().WithInterval(TimeSpan.FromDays(365)).RepeatForever()).Build());
     }

@@ -36,8 +36,130 @@ public sealed class StatementTests
         browser.Press("Cluster");
         browser.ExpectView("The regions are unknown");
         Assert.DoesNotMatch("(?m)^leader|\tleader", browser.TextOf("[aria-label=Members]"));
+
+        // The view does not wait until its own request fails.
+        browser.HoldNextAnswer("jobs/list");
         browser.Press("Jobs");
         browser.Expect("#failure", "The cluster is unavailable");
+    }
+
+    [ClientFact("chromium", "chromedriver", Browser.Axe)]
+    public async Task A_view_without_an_answer_says_so_and_its_request_ends_with_it()
+    {
+        await using var cluster = await LocalCluster.StartAsync(members: 1, hasPage: true);
+        using var gateway = new Gateway(cluster);
+        using var browser = gateway.OpenConsole("services");
+        browser.HoldNextAnswer("jobs/list");
+        browser.Press("Jobs");
+        browser.Expect("#failure", "has not answered for 3 seconds.");
+        browser.Expect("#age", "Loading");
+
+        // A browser has six connections to a member, and the state of the cluster needs one of them.
+        browser.Press("Services");
+        browser.ExpectView("appear here");
+        Assert.Equal(true, browser.Read("window.heldSignal.aborted"));
+    }
+
+    [ClientFact("chromium", "chromedriver", Browser.Axe)]
+    public async Task A_move_is_shown_while_it_copies_and_every_view_names_an_interrupted_one()
+    {
+        const string Move = """{"format":1,"source":"a","target":"b","author":"ann","time":"2027-01-04T09:00:00Z"}""";
+        await using var cluster = await LocalCluster.StartAsync(members: 1, hasPage: true);
+        using var gateway = new Gateway(cluster);
+        foreach (var (key, value) in ((string, string)[])
+        [
+            ("config/shards-crm/current", """{"release":1}"""),
+            ("config/shards-crm/releases/1", """
+                {"values":{"Shards:crm:Servers:a":"Host=a","Shards:crm:Servers:b":"Host=b","Shards:crm:Places:acme":"a",
+                "Shards:crm:Places:closed":"a,b","Shards:crm:Places:done":"b","Shards:crm:Places:wrong":"a"}}
+                """),
+            ("moves/crm/acme", Move), ("moves/crm/acme/running", string.Empty),
+            ("moves/crm/closed", Move), ("moves/crm/closed/running", string.Empty),
+            ("moves/crm/done", Move), ("moves/crm/wrong", "{"), ("moves/deleted/acme", Move), ("moves/a b", Move),
+        ])
+        {
+            await gateway.PutAsync($"/sampan/{key}", value);
+        }
+
+        using var browser = gateway.OpenConsole("tenants");
+        browser.ExpectView("acme\tcrm\ta\tcopying to b");
+        browser.Expect("main", "closed\tcrm\ta\tmoving to b");
+        browser.Expect("main", "done\tcrm\tb\tplaced");
+        browser.Expect("main", "wrong\tcrm\ta\tplaced");
+        browser.Expect("#summary", "No problems");
+
+        // The lease of a killed command ends.
+        foreach (var tenant in (string[])["closed", "acme"])
+        {
+            var key = Gateway.Base64($"/sampan/moves/crm/{tenant}/running");
+            await gateway.PostAsync("kv/deleterange", new { key });
+            browser.Expect("#view", $"{tenant}\tcrm\ta\tmove to b interrupted");
+        }
+
+        browser.ExpectView("The shard can be closed, so its requests can fail.");
+        browser.Press("Jobs");
+        browser.Expect("#condition", "2 moves of shards are interrupted");
+        browser.Press("Overview");
+        browser.Expect("#problems", "2 moves of shards are interrupted");
+        browser.Expect("#summary", "1 problem");
+    }
+
+    [ClientFact("chromium", "chromedriver", Browser.Axe)]
+    public async Task An_alarm_names_the_controls_of_the_console_and_keeps_the_text_of_an_application()
+    {
+        await using var cluster = await LocalCluster.StartAsync(members: 1, hasPage: true);
+        using var gateway = new Gateway(cluster);
+        await gateway.PutAsync(
+            "/sampan/alarms/sagas.order.pay/1",
+            "After a repair: `sampan sagas retry order 1`. By hand: `sampan sagas resolve order 1 --reason TEXT`");
+        await gateway.PutAsync("/sampan/alarms/till/1", "Run `sampan alarms test`.");
+        using var browser = gateway.OpenConsole();
+        browser.ExpectView("After a repair: select Retry. By hand: select Resolve");
+        browser.Expect("main", "Run `sampan alarms test`.");
+    }
+
+    [ClientFact("chromium", "chromedriver", Browser.Axe)]
+    public async Task Any_key_and_setting_can_be_read_whole_and_leases_refresh()
+    {
+        await using var cluster = await LocalCluster.StartAsync(members: 1, hasPage: true);
+        using var gateway = new Gateway(cluster);
+        var padding = new string('a', 3000);
+        await gateway.PutAsync("\u043a\\1", $"{new string('a', 70_000)}\u200fEND");
+        await gateway.PutAsync("/sampan/config/shop/current", """{"release":2,"last":2}""");
+        await gateway.PutAsync("/sampan/config/shop/releases/1", $$$"""{"values":{"A":"{{{padding}}}OLD"}}""");
+        await gateway.PutAsync(
+            "/sampan/config/shop/releases/2", $$$"""{"base":1,"values":{"A":"{{{padding}}}NEW"}}""");
+        using var browser = gateway.OpenConsole("keys");
+        browser.Press("\u043a\\\\1");
+        browser.Press("Show all");
+        browser.Expect("pre", "a\u27e8U+200F\u27e9END");
+
+        browser.Open("/configuration/shop");
+        browser.Press("Release 2");
+        browser.Expect("ins", "aNEW");
+
+        browser.Open("/keys/leases");
+        browser.Expect("main", "Leases appear here");
+        await gateway.PostAsync("lease/grant", new { ID = "2748", TTL = "3000" });
+        browser.Expect("main", "abc");
+    }
+
+    [ClientFact("chromium", "chromedriver", Browser.Axe)]
+    public async Task A_failed_trigger_keeps_its_outcome_and_its_alarm_when_another_one_succeeds()
+    {
+        await using var cluster = await LocalCluster.StartAsync(members: 1, hasPage: true);
+        using var gateway = new Gateway(cluster);
+        await gateway.EnableUsersAsync("/sampan");
+        await using var shop = new Shop(cluster);
+        await shop.StartAsync();
+        using var browser = gateway.SignIn("ann", "jobs?q=export");
+        await shop.ScheduleExportAsync("north");
+        browser.Expect("tr[data-key$=yearly]", "failed\n");
+        await shop.ScheduleExportAsync("south", trigger: "second");
+        browser.Expect("tr[data-key$=second]", "succeeded");
+        browser.Expect("tr[data-key$=yearly]", "failed\n");
+        browser.Press("Overview");
+        browser.Expect("main", "The archive is down.");
     }
 
     [ClientFact("chromium", "chromedriver", Browser.Axe)]
@@ -163,5 +285,7 @@ public sealed class StatementTests
         await ChildProcess.OutputOfAsync("sh", "-ec", $"echo unseen | {kcat} -P -t orders -p 0");
         browser.Confirm("Reset", "packing skips 44 and repeats 0 messages");
         browser.Expect("main", "0\tnone\t1");
+        await ChildProcess.OutputOfAsync("sh", "-ec", $"echo later | {kcat} -P -t orders -p 0");
+        browser.Expect("main", "0\tnone\t2");
     }
 }

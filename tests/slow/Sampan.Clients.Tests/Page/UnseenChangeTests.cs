@@ -1,4 +1,7 @@
+using System.Security.Cryptography;
+using System.Text.Json;
 using System.Text.Json.Nodes;
+using Microsoft.Extensions.Configuration;
 using OpenQA.Selenium;
 using Sampan.TestSupport;
 using Sampan.TestSupport.Levels;
@@ -55,33 +58,67 @@ public sealed class UnseenChangeTests
     }
 
     [ClientFact("chromium", "chromedriver", Browser.Axe)]
-    public async Task A_secret_stays_with_its_item_and_a_rollout_shows_its_instances()
+    public async Task A_secret_moves_with_its_item_and_no_member_gets_its_text()
     {
         await using var cluster = await LocalCluster.StartAsync(members: 1, hasPage: true);
         using var gateway = new Gateway(cluster);
+        using var key = RSA.Create(2048);
+        var reader = new { format = 1, publicKey = key.ExportSubjectPublicKeyInfo() };
+        await gateway.PutAsync("/sampan/config/shop/readers/till", JsonSerializer.Serialize(reader));
         await gateway.PutAsync("/sampan/config/shop/current", """{"release":1,"last":1}""");
         await gateway.PutAsync("/sampan/config/shop/releases/1", """
-            {"shape":"{\"B\":[{\"Url\":0,\"Key\":0},{\"Url\":0,\"Key\":0}]}",
-            "values":{"B:0:Url":"alpha","B:0:Key":"jwe:{a}","B:1:Url":"beta","B:1:Key":"jwe:{b}"}}
+            {"shape":"{\"B\":[{\"Url\":0,\"Key\":0},{\"Url\":0,\"Key\":0},{\"Url\":0,\"Key\":0}]}",
+            "values":{"B:0:Url":"alpha","B:0:Key":"jwe:{a}","B:1:Url":"beta","B:1:Key":"jwe:{b}",
+            "B:2:Url":"gamma","B:2:Key":"jwe:{c}"}}
             """);
-        await gateway.PutAsync(
-            "/sampan/applied/shop/vm:80", """{"releases":{"shop":1},"labels":{"instance":"vm:80"}}""");
         using var browser = gateway.OpenConsole("configuration/shop/edit");
         browser.Expect("main", "those of release 1");
-        var beta = JsonNode.Parse($"{browser.Read(Text)}")!["B"]![1]!.ToJsonString();
+        var edited = JsonNode.Parse($"{browser.Read(Text)}")!;
+        edited["B"]!.AsArray().RemoveAt(0);
+        browser.Read("""
+            window.sent = '', window.fetch = (real => (url, request) =>
+              (window.sent += request.body, real(url, request)))(window.fetch)
+            """);
 
-        Review(browser, $"{{\"B\":[{beta}]}}");
-        browser.ExpectView("B:0:Key has the secret of B:1:Key.");
+        Review(browser, edited.ToJsonString());
+        browser.Expect("dialog", "Was B:1:Key. Its item has Url = beta.");
+        browser.Expect("dialog", "Was B:2:Key. Its item has Url = gamma.");
+        browser.ExpectView("Edit shop");
+        browser.Fill("B:0:Key", "key of b\u00e9ta" + Keys.Enter);
+        browser.Fill("B:1:Key", "key of" + Keys.Enter + "gamma");
+        browser.Press("Encrypt and review");
+        browser.Expect("dialog", "B:0:Url\talpha\tbeta");
+        browser.Confirm("Publish", "Release 2 of shop is for all instances.");
 
-        Review(browser, $"{{\"B\":{{\"1\":{beta}}}}}");
-        browser.Expect("dialog", "B:0:Key\t(secret ");
+        Assert.DoesNotContain("key of", $"{browser.Read("window.sent")}", StringComparison.Ordinal);
+        Assert.Equal(
+            ["B:0:Key=key of b\u00e9ta", "B:0:Url=beta", "B:1:Key=key of\ngamma", "B:1:Url=gamma"],
+            await ReadAsApplicationAsync(cluster, key));
+    }
+
+    [ClientFact("chromium", "chromedriver", Browser.Axe)]
+    public async Task A_rollout_shows_its_instances_and_a_rejected_release_is_not_offered()
+    {
+        await using var cluster = await LocalCluster.StartAsync(members: 1, hasPage: true);
+        using var gateway = new Gateway(cluster);
+        await gateway.PutAsync("/sampan/config/shop/current", """{"release":2,"last":2}""");
+        await gateway.PutAsync("/sampan/config/shop/releases/1", """{"values":{"A":"wrong"}}""");
+        await gateway.PutAsync("/sampan/config/shop/releases/2", """{"base":1,"baseRejected":true,"values":{}}""");
+        await gateway.PutAsync(
+            "/sampan/applied/shop/vm:80", """{"releases":{"shop":2},"labels":{"instance":"vm:80"}}""");
+        using var browser = gateway.OpenConsole("configuration/shop");
+        browser.Expect(".heading", "Edit");
+        Assert.DoesNotContain("Roll back", browser.TextOf("main"), StringComparison.Ordinal);
+
+        browser.Press("Edit");
+        Review(browser, """{"A":1}""");
         browser.Fill("Only instances", "instance=127.0.0.1:80");
         browser.Expect("dialog", "0 of 1 running instance selected");
         browser.Press("Publish");
         browser.Expect("dialog", "selects no running instance. Change it");
         browser.Fill("Only instances", "instance=vm:80");
         browser.Expect("dialog", "1 of 1 running instance selected");
-        browser.Confirm("Publish", "Release 2 of shop is for instance=vm:80.");
+        browser.Confirm("Publish", "Release 3 of shop is for instance=vm:80.");
     }
 
     [ClientFact("chromium", "chromedriver", "kcat", Browser.Axe)]
@@ -166,8 +203,16 @@ public sealed class UnseenChangeTests
             await Task.WhenAll(Enumerable.Range(0, 60).Select(number => shop.OrderAsync($"later-{number}")));
             ann.Expect("main", "60 finished");
             ann.Expect("main tbody tr", "stuck\torder\tfailing");
+            await shop.BorrowAsync("idle");
+            ann.Open("/sagas/loan/idle");
+            ann.Expect(".timeline", "waits for its signal");
         }
 
+        ann.Press("Send signal");
+        ann.Confirm("Send signal", "is stored");
+        ann.Expect("main", "A signal for approval is stored, by ann.");
+
+        ann.Press("Sagas");
         ann.Press("stuck");
         ann.Press("Retry");
         using var root = gateway.SignIn("root", "sagas/order/stuck");
@@ -178,6 +223,30 @@ public sealed class UnseenChangeTests
         ann.Press("Retry");
         ann.Expect("dialog", "has changed meanwhile");
         ann.Expect("main", "resolve pay by root");
+    }
+
+    private static async Task<string[]> ReadAsApplicationAsync(LocalCluster cluster, RSA key)
+    {
+        var path = Path.GetTempFileName();
+        try
+        {
+            await File.WriteAllTextAsync(path, key.ExportRSAPrivateKeyPem());
+            using var values = new ConfigurationManager();
+            values.AddSampanConfiguration(cluster.Endpoints[0], ["shop"], options =>
+            {
+                options.SecretKeyFile = path;
+                options.LastGoodFile = string.Empty;
+            });
+            return
+            [
+                .. values.AsEnumerable().Where(one => one.Value is not null).Select(one => $"{one.Key}={one.Value}")
+                    .Order(StringComparer.Ordinal),
+            ];
+        }
+        finally
+        {
+            File.Delete(path);
+        }
     }
 
     private static void Review(Browser browser, string text)

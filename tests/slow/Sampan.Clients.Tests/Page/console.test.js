@@ -17,6 +17,7 @@ const { Reading } = await load('reading');
 const { excerpts, formatJson, visible } = await load('text');
 const { dateAndClock, moment, withZone } = await load('times');
 const { formatsOf } = await load('viewer');
+const { describeWait } = await load('waits');
 
 test('any key has a name that reads back as that key', () => {
   const samples = [0, 0x0a, 0x20, 0x34, 0x41, 0x5c, 0x78, 0x80, 0x8f, 0xa0, 0xc2, 0xd0, 0xe2, 0xed, 0xf0, 0xff];
@@ -111,6 +112,17 @@ test('a reading drops a late answer, and knows when it is outdated', async t => 
   await settle();
   t.mock.timers.tick(60_000);
   assert.deepEqual([reading.poll().value, requests.length], [undefined, 4]);
+});
+
+test('a view that waits says why within five seconds', t => {
+  t.mock.timers.enable({ apis: ['Date'], now: 1 });
+  const reading = new Reading(() => new Promise(() => {})).poll();
+  const textFor = readFailure => describeWait(reading, { readFailure }, 'http://home')?.text;
+  assert.equal(textFor('No majority.'), undefined);
+  t.mock.timers.tick(500);
+  assert.deepEqual([textFor('No majority.'), textFor(null)], ['No majority.', undefined]);
+  t.mock.timers.tick(2500);
+  assert.match(textFor(null), /^http:\/\/home has not answered for 3 seconds/);
 });
 
 test('a member that hangs is replaced, and a slow network replaces none', async t => {
