@@ -179,7 +179,7 @@ internal sealed class MapInspection(ShardsRun run, MapServers servers)
         catch (EtcdException denial) when (denial.IsAccessDenied)
         {
             // The databases show each move, only not whether its command runs.
-            return [];
+            return new(StringComparer.Ordinal);
         }
     }
 

@@ -1,4 +1,4 @@
-using System.Text.RegularExpressions;
+using System.Text;
 
 namespace Sampan.Operations.Views;
 
@@ -6,25 +6,48 @@ namespace Sampan.Operations.Views;
 /// Replaces the commands in a text of Sampan with the console's controls for them. The texts are also for emails and
 /// terminals, and applications of earlier versions store some of them, so they cannot have a second form.
 /// </summary>
-internal static partial class ControlNames
+internal static class ControlNames
 {
-    [GeneratedRegex(
-        "(?<start>^|\\. )?(?:[Rr]un |use )?`(?<command>sampan [^`]+|undo|refuse)`(?<result> with --result)?",
-        RegexOptions.ExplicitCapture | RegexOptions.NonBacktracking)]
-    private static partial Regex Commands { get; }
+    private const string WithResult = " with --result";
+
+    private static readonly string[] _verbs = ["Run ", "run ", "use "];
 
     /// <summary>Returns the text for the console. A command stays if the console has no control for it.</summary>
-    public static string Replace(string text) => Commands.Replace(text, match =>
+    public static string Replace(string text)
     {
-        if (Find(match.Groups["command"].Value.Split(' ')) is not { } control)
+        // An error of an application can have a single backtick, so each part between two of them is a candidate.
+        var parts = text.Split('`');
+        var shown = new StringBuilder();
+        var before = parts[0];
+        for (var i = 1; i < parts.Length; i++)
         {
-            return match.Value;
+            if (i + 1 < parts.Length && Find(parts[i].Split(' ')) is { } control)
+            {
+                Append(shown, before, control);
+                i++;
+                before = parts[i].StartsWith(WithResult, StringComparison.Ordinal)
+                    ? $", and enter the result{parts[i][WithResult.Length..]}"
+                    : parts[i];
+            }
+            else
+            {
+                shown.Append(before).Append('`');
+                before = parts[i];
+            }
         }
 
-        var start = match.Groups["start"];
-        var sentence = start.Success ? $"{start.Value}{char.ToUpperInvariant(control[0])}{control[1..]}" : control;
-        return match.Groups["result"].Success ? $"{sentence}, and enter the result" : sentence;
-    });
+        return shown.Append(before).ToString();
+    }
+
+    // A control has its own verb.
+    private static void Append(StringBuilder shown, string before, string control)
+    {
+        var verb = Array.Find(_verbs, one => before.EndsWith(one, StringComparison.Ordinal)) ?? string.Empty;
+        var kept = before[..^verb.Length];
+        shown.Append(kept);
+        var beginsSentence = shown.Length == 0 || kept.EndsWith(". ", StringComparison.Ordinal);
+        shown.Append(beginsSentence ? char.ToUpperInvariant(control[0]) : control[0]).Append(control.AsSpan(1));
+    }
 
     private static string? Find(string[] words) => words switch
     {

@@ -37,7 +37,7 @@ const describe = ({ by, note }) => note ? `${by}: ${note}` : by;
 
 /** @param {Cause} cause */
 const showCause = ({ text, remedy, link: address }) =>
-  h('p', {}, text, remedy && [' ', h('a', { href: addressFrom(address) }, remedy)]);
+  h('p', {}, text, remedy && [h('br'), h('a', { href: addressFrom(address) }, remedy)]);
 
 /**
  * @param {Alarm[]} rows

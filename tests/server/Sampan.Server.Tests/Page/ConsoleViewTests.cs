@@ -195,7 +195,7 @@ public sealed class ConsoleViewTests : IAsyncLifetime, IAsyncDisposable
     [InlineData("Or `undo`. If not: `refuse`", "Or select Undo. If not: select Refuse")]
     [InlineData("Then use `sampan sagas resolve` with --result.", "Then select Resolve, and enter the result.")]
     [InlineData("Run `sampan jobs resume`; else `sampan jobs delete`.", "Select Resume; else `sampan jobs delete`.")]
-    [InlineData("Or run `sampan alarms end services.a`.", "Or select End.")]
+    [InlineData("No ` here. Or run `sampan alarms end services.a`.", "No ` here. Or select End.")]
     public void A_command_becomes_the_control_that_the_console_has_for_it(string text, string shown) =>
         Assert.Equal(shown, ControlNames.Replace(text));
 
