@@ -31,6 +31,9 @@ internal sealed class StorageBatch
     public void PutShared(ReadOnlyMemory<byte> key, ReadOnlyMemory<byte> value) =>
         Add(new StorageChange(StorageChangeKind.Put, key, value));
 
+    /// <summary>Adds a change of another batch in the same way.</summary>
+    public void AddShared(in StorageChange change) => Add(change);
+
     /// <summary>Deletes a key, if it exists.</summary>
     public void Delete(ReadOnlySpan<byte> key) => Add(StorageChangeKind.Delete, key, []);
 

@@ -1,3 +1,5 @@
+using Sampan.RocksDb.WriteBack;
+
 namespace Sampan.RocksDb;
 
 /// <summary>The settings of a <see cref="RocksDbStorage"/>.</summary>
@@ -21,14 +23,21 @@ internal sealed record RocksDbOptions
     /// <summary>Whether each batch is durable in RocksDB's own log when its write returns.</summary>
     public bool SyncsWrites { get; init; }
 
-    /// <summary>The size of each of the four buffers for batches. Larger ones would take longer to search.</summary>
+    /// <summary>The size of each of RocksDB's buffers for batches. Larger ones would take longer to search.</summary>
     internal long BufferBytes => Math.Min(MemoryBytes / 8, 32 << 20);
 
+    /// <summary>The number of these buffers. Without RocksDB's log, write-back tables take most batches.</summary>
+    internal int Buffers => SyncsWrites ? 4 : 2;
+
+    /// <summary>The size of the rows of each write-back table.</summary>
+    internal int TableRowBytes => SyncsWrites ? 0 : (int)Math.Min(MemoryBytes / 14, 64 << 20);
+
     /// <summary>
-    /// The cache that is left to the caller, for the values of single keys. It gets what the buffers leave of their
-    /// half.
+    /// The cache that is left to the caller, for the values of single keys. It gets what the buffers and tables leave
+    /// of their half.
     /// </summary>
-    internal long RowCacheBytes => (MemoryBytes / 16) + (MemoryBytes / 2) - (4 * BufferBytes);
+    internal long RowCacheBytes => (MemoryBytes / 16) + (MemoryBytes / 2) - (Buffers * BufferBytes)
+        - (WriteBackStorage.TablesMax * WriteTable.MemoryOf(TableRowBytes));
 
     /// <summary>The cache for blocks of files.</summary>
     internal long BlockCacheBytes => MemoryBytes / 16 * 3;

@@ -2,6 +2,7 @@ using Sampan.Base;
 using Sampan.Engine;
 using Sampan.Io;
 using Sampan.RocksDb.Native;
+using Sampan.RocksDb.WriteBack;
 
 namespace Sampan.RocksDb;
 
@@ -14,9 +15,12 @@ namespace Sampan.RocksDb;
 /// For regions, RocksDB's own log is off, because their log contains all changes. So a crash loses what was not
 /// flushed.
 /// </remarks>
-internal sealed class RocksDbStorage : IRegionStorage, IDisposable
+internal sealed class RocksDbStorage : IIngestingStorage
 {
-    private const int PartBytes = 512 << 10;
+    /// <summary>
+    /// The disk gets its work in parts of this size, so that syncs of the Raft log do not wait for long.
+    /// </summary>
+    public const int PartBytes = 512 << 10;
 
     // A scan steps over each deletion until a compaction removes it. So many cost it a few milliseconds.
     private const int AdjacentEntries = 10_000, AdjacentDeletionsMax = 9_000;
@@ -24,8 +28,13 @@ internal sealed class RocksDbStorage : IRegionStorage, IDisposable
     // RocksDB's default for the input of one compaction: 25 files, each as large as two buffers.
     private const int CompactionBuffers = 50;
 
+    // Partitioned indexes and filters are read in parts: whole ones would evict each other from the cache.
+    private const string FileFormat =
+        "block_size=4096;filter_policy=bloomfilter:10:false;index_type=kTwoLevelIndexSearch;partition_filters=true";
+
     private readonly string _folder;
     private readonly long _bufferBytes;
+    private readonly SortedFile _sorted;
 
     // The options below keep the database in use during a call, so that another thread can dispose this storage.
     private readonly NativeObject _database;
@@ -35,9 +44,10 @@ internal sealed class RocksDbStorage : IRegionStorage, IDisposable
     private readonly NativeObject _flushes;
     private readonly NativeObject _estimates;
 
-    private RocksDbStorage(string folder, nint database, RocksDbOptions options)
+    private RocksDbStorage(string folder, nint database, RocksDbOptions options, SortedFile sorted)
     {
         _folder = folder;
+        _sorted = sorted;
         _bufferBytes = options.BufferBytes;
         _address = database;
         _database = new NativeObject(database, Database.Close);
@@ -49,6 +59,15 @@ internal sealed class RocksDbStorage : IRegionStorage, IDisposable
         Options.SyncLog(_writes, options.SyncsWrites ? (byte)1 : (byte)0);
         Options.IncludeMemory(_estimates, 1);
     }
+
+    /// <summary>
+    /// Whether each part waits for the one before. Other systems than Linux would need a sync of the whole file for it.
+    /// </summary>
+    public static bool AwaitsParts => OperatingSystem.IsLinux();
+
+    /// <inheritdoc/>
+    public bool IsThrottled =>
+        ReadProperty("rocksdb.actual-delayed-write-rate") > 0 || ReadProperty("rocksdb.is-write-stopped") > 0;
 
     /// <summary>Opens a database, and creates it if it does not exist. Only one process can open it.</summary>
     /// <exception cref="DllNotFoundException">RocksDB's library cannot be loaded. No file was changed.</exception>
@@ -67,16 +86,14 @@ internal sealed class RocksDbStorage : IRegionStorage, IDisposable
         files.SyncDirectory(Path.GetDirectoryName(folder) ?? folder);
         RequireList(files, folder);
 
-        using var initial = new NativeObject(Options.CreateForDatabase(), Options.DestroyForDatabase);
-        using var settings = new NativeObject(Options.CreateForDatabase(), Options.DestroyForDatabase);
-        nint error = 0;
-        Options.Parse(initial, TextOf(options), settings, ref error);
-        Failures.ThrowIfAny(error, "configuration", folder);
+        using var settings = Options.Parse(TextOf(options), folder);
         FileDeletions.Limit(settings);
         Compactions.AfterDeletions(settings, AdjacentEntries, AdjacentDeletionsMax);
+        nint error = 0;
         var database = Database.Open(settings, folder, ref error);
         Failures.ThrowIfAny(error, "open", folder);
-        return new RocksDbStorage(folder, database, options);
+        var sorted = new SortedFile(folder, $"compression=kNoCompression;block_based_table_factory={{{FileFormat}}}");
+        return new RocksDbStorage(folder, database, options, sorted);
     }
 
     /// <inheritdoc/>
@@ -103,6 +120,14 @@ internal sealed class RocksDbStorage : IRegionStorage, IDisposable
         }
 
         Failures.ThrowIfAny(error, "write", _folder);
+    }
+
+    /// <inheritdoc/>
+    public void Ingest(IEnumerable<StorageChange> sorted)
+    {
+        // RocksDB would flush only buffers whose keys overlap the file, so a crash could keep the file without them.
+        Flush();
+        _sorted.Ingest(_database, sorted);
     }
 
     /// <inheritdoc/>
@@ -174,11 +199,8 @@ internal sealed class RocksDbStorage : IRegionStorage, IDisposable
         _database.Dispose();
     }
 
-    /// <summary>
-    /// Returns the disk space of deleted and overwritten values, unless a view still has them. It can write the whole
-    /// database again, and returns early if it is canceled or the disk is full. One caller at a time.
-    /// </summary>
-    internal void Compact(CancellationToken cancellation)
+    /// <inheritdoc/>
+    public void Compact(CancellationToken cancellation)
     {
         // The files of a step are deleted only after their replacements are written.
         LimitCompactions(buffers: 4);
@@ -200,6 +222,12 @@ internal sealed class RocksDbStorage : IRegionStorage, IDisposable
             isCanceled = true;
             Compactions.Cancel(_database);
         }
+    }
+
+    private ulong ReadProperty(string name)
+    {
+        Invariant.Holds(Database.ReadProperty(_database, name, out var value) == 0);
+        return value;
     }
 
     // The limit also applies if RocksDB cannot write its file of options, so an error is of no interest.
@@ -224,8 +252,7 @@ internal sealed class RocksDbStorage : IRegionStorage, IDisposable
         }
     }
 
-    // As in RocksDB's own options files. Partitioned indexes and filters are read in parts: whole ones would evict each
-    // other from the cache.
+    // As in RocksDB's own options files.
     private static string TextOf(RocksDbOptions options) => string.Join(
         ';',
         "create_if_missing=true",
@@ -233,12 +260,13 @@ internal sealed class RocksDbStorage : IRegionStorage, IDisposable
         "atomic_flush=true",
         // Writes wait when all buffers are full.
         $"write_buffer_size={options.BufferBytes}",
-        "max_write_buffer_number=4",
+        $"max_write_buffer_number={options.Buffers}",
 
         // Each compaction of flushed buffers writes the next level again, so it waits until they are about as large.
-        // The number of files allows for flushes of buffers that are not full.
-        "level0_file_num_compaction_trigger=12",
-        $"max_bytes_for_level_base={options.BufferBytes * 8}",
+        // The number of files allows for flushes of buffers that are not full. Larger files have more versions of the
+        // same keys, over which each scan steps.
+        $"level0_file_num_compaction_trigger={(options.TableRowBytes > options.BufferBytes ? 8 : 12)}",
+        $"max_bytes_for_level_base={Math.Max(options.BufferBytes, options.TableRowBytes) * 8}",
         $"target_file_size_base={options.BufferBytes * 2}",
         // A read sorts the deletions of ranges that are in memory.
         "memtable_max_range_deletions=100",
@@ -258,11 +286,9 @@ internal sealed class RocksDbStorage : IRegionStorage, IDisposable
         // Most data is in the last level. Data in the others is soon written again.
         "compression=kNoCompression",
         "bottommost_compression=kLZ4Compression",
-        // The disk gets its work in small parts, one after the other, so that syncs of the Raft log do not wait for
-        // long. Other systems than Linux would need a sync of the whole file for each part.
         $"bytes_per_sync={PartBytes}",
         $"writable_file_max_buffer_size={PartBytes}",
-        $"strict_bytes_per_sync={(OperatingSystem.IsLinux() ? "true" : "false")}",
+        $"strict_bytes_per_sync={(AwaitsParts ? "true" : "false")}",
         // The unused rest of a preallocated file would be freed, which is also work for the disk.
         "allow_fallocate=false",
         // By default all tables stay open, and a flush that finds no free descriptor fails the database. The limit is
@@ -273,8 +299,7 @@ internal sealed class RocksDbStorage : IRegionStorage, IDisposable
         "max_log_file_size=1048576",
         "keep_log_file_num=4",
         "block_based_table_factory={"
-        + $"block_cache={options.BlockCacheBytes};block_size=4096;filter_policy=bloomfilter:10:false;"
-        + "index_type=kTwoLevelIndexSearch;partition_filters=true;cache_index_and_filter_blocks=true}");
+        + $"{FileFormat};block_cache={options.BlockCacheBytes};cache_index_and_filter_blocks=true}}");
 
     private static void Add(nint changes, in StorageChange change)
     {

@@ -43,6 +43,7 @@ internal sealed class Threads : Rule
         ("src/engine/Sampan.MultiRaft.Abstractions/Writes/", ["Lock", "lock"]),
         ("src/engine/Sampan.MultiRaft/Groups/ContactSummary.cs", ["Lock", "lock"]),
         ("src/engine/Sampan.RocksDb/RocksDbView.cs", ["Lock", "lock"]),
+        ("src/engine/Sampan.RocksDb/WriteBack/", [.. _atomics, "Lock", "lock", "volatile"]),
         ("src/engine/Sampan.Storage/", _atomics),
         (
             "src/regions/Sampan.Regions/Regions/Storage/RegionDatabase.cs",

@@ -162,6 +162,47 @@ public sealed class RocksDbStorageTests : IDisposable
 
     [Fact]
     [Trait("Level", "Slow")]
+    public void A_sorted_file_is_never_durable_without_earlier_batches()
+    {
+        using var storage = _database.Open();
+        Put(storage, "a"u8, "1"u8);
+        Ingest(storage, "z"u8);
+
+        using var crashed = new TemporaryDatabase();
+        Directory.CreateDirectory(crashed.Folder);
+        foreach (var file in new DirectoryInfo(_database.Folder).GetFiles().Where(file => file.Name != "LOCK"))
+        {
+            file.CopyTo(Path.Combine(crashed.Folder, file.Name));
+        }
+
+        using var found = crashed.Open();
+        Assert.True(found.TryRead("z"u8, out _));
+        Assert.True(found.TryRead("a"u8, out _));
+    }
+
+    [Fact]
+    [Trait("Level", "Slow")]
+    public void A_link_that_a_crash_has_left_does_not_destroy_its_table()
+    {
+        using (var storage = _database.Open())
+        {
+            Ingest(storage, "a"u8);
+        }
+
+        var table = Assert.Single(Directory.GetFiles(_database.Folder, "*.sst"));
+        File.CreateHardLink(Path.Combine(_database.Folder, SortedFile.Name), table);
+        using (var storage = _database.Open())
+        {
+            Ingest(storage, "b"u8);
+        }
+
+        using var found = _database.Open();
+        Assert.True(found.TryRead("a"u8, out _));
+        Assert.True(found.TryRead("b"u8, out _));
+    }
+
+    [Fact]
+    [Trait("Level", "Slow")]
     public void Only_the_owner_may_read_the_folder()
     {
         _database.Open().Dispose();
@@ -229,6 +270,9 @@ public sealed class RocksDbStorageTests : IDisposable
             // The next write ends the thread.
         }
     }
+
+    private static void Ingest(RocksDbStorage storage, ReadOnlySpan<byte> key) =>
+        storage.Ingest([new StorageChange(StorageChangeKind.Put, key.ToArray(), key.ToArray())]);
 
     private static void Put(RocksDbStorage storage, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
     {

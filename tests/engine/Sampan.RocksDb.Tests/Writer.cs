@@ -27,13 +27,21 @@ internal static class Writer
 
         try
         {
-            using var storage = TemporaryDatabase.Open(arguments[0]);
+            using var storage = TemporaryDatabase.OpenWithTables(arguments[0]);
             var batch = new StorageBatch();
+            IStorageView? view = null;
             for (var number = ReadPosition(storage) + 1; ; number++)
             {
                 Fill(batch, number);
                 storage.Write(batch);
-                if (number % 300 == 0)
+                if (number % 700 == 0)
+                {
+                    // The view divides its table, so that files and RocksDB's own buffers alternate.
+                    view?.Dispose();
+                    view = storage.Freeze();
+                }
+
+                if (number % 500 == 0)
                 {
                     storage.Flush();
                     Console.WriteLine(number.ToString(CultureInfo.InvariantCulture));

@@ -47,6 +47,10 @@ internal static partial class Database
         out ulong size,
         ref nint error);
 
+    /// <summary>Reads a number that describes the database. Returns 0 unless the name is unknown.</summary>
+    [LibraryImport(Library, EntryPoint = "rocksdb_property_int", StringMarshalling = StringMarshalling.Utf8)]
+    public static partial int ReadProperty(NativeObject database, string name, out ulong value);
+
     [LibraryImport(Library, EntryPoint = "rocksdb_create_snapshot")]
     public static partial nint CreateSnapshot(NativeObject database);
 

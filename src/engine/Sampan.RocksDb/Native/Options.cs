@@ -11,12 +11,16 @@ internal static partial class Options
     [LibraryImport(Database.Library, EntryPoint = "rocksdb_options_destroy")]
     public static partial void DestroyForDatabase(nint options);
 
-    /// <summary>Changes options by their names, as in RocksDB's own options files.</summary>
-    [LibraryImport(
-        Database.Library,
-        EntryPoint = "rocksdb_get_options_from_string",
-        StringMarshalling = StringMarshalling.Utf8)]
-    public static partial void Parse(NativeObject initial, string text, NativeObject changed, ref nint error);
+    /// <summary>Creates options of a database by their names, as in RocksDB's own options files.</summary>
+    public static NativeObject Parse(string text, string folder)
+    {
+        using var initial = new NativeObject(CreateForDatabase(), DestroyForDatabase);
+        var parsed = new NativeObject(CreateForDatabase(), DestroyForDatabase);
+        nint error = 0;
+        Parse(initial, text, parsed, ref error);
+        Failures.ThrowIfAny(error, "configuration", folder);
+        return parsed;
+    }
 
     [LibraryImport(Database.Library, EntryPoint = "rocksdb_writeoptions_create")]
     public static partial nint CreateForWrites();
@@ -64,4 +68,10 @@ internal static partial class Options
     /// <summary>Ends iterators at a key. Its bytes are not copied.</summary>
     [LibraryImport(Database.Library, EntryPoint = "rocksdb_readoptions_set_iterate_upper_bound")]
     public static partial void SetEnd(NativeObject options, NativeObject key, nint keyLength);
+
+    [LibraryImport(
+        Database.Library,
+        EntryPoint = "rocksdb_get_options_from_string",
+        StringMarshalling = StringMarshalling.Utf8)]
+    private static partial void Parse(NativeObject initial, string text, NativeObject changed, ref nint error);
 }

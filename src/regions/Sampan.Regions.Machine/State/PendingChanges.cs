@@ -17,7 +17,7 @@ internal sealed class PendingChanges
     private StorageBatch _batch = new();
 
     // All changes in their order. The value is null if the key is deleted.
-    private readonly List<(byte[] Key, ReadOnlyMemory<byte>? Value, int Position)> _changes = [];
+    private readonly List<(byte[] Key, ReadOnlyMemory<byte>? Value)> _changes = [];
 
     // The new value of each key, from the first changes. Only reads fill it, because most batches have none.
     private readonly Dictionary<byte[], ReadOnlyMemory<byte>?> _index = new(new ByteEquality());
@@ -148,12 +148,8 @@ internal sealed class PendingChanges
     /// <summary>Writes everything to the storage, as a whole.</summary>
     public void Write()
     {
-        // The storage finds the place of a key faster if it is near the previous one.
-        _changes.Sort(static (one, other) =>
-            one.Key.AsSpan().SequenceCompareTo(other.Key) is var order and not 0 ? order
-            : one.Position - other.Position);
         var sharedBytes = 0;
-        foreach (var (key, value, _) in _changes)
+        foreach (var (key, value) in _changes)
         {
             Written.AddStored(key);
             if (value is { } some)
@@ -182,7 +178,7 @@ internal sealed class PendingChanges
 
     private void Change(byte[] key, ReadOnlyMemory<byte>? value)
     {
-        _changes.Add((key, value, _changes.Count));
+        _changes.Add((key, value));
         SizeBytes += key.Length + (value?.Length ?? 0);
     }
 

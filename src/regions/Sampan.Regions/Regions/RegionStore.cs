@@ -14,6 +14,7 @@ using Sampan.Regions.Recovery;
 using Sampan.Regions.Storage;
 using Sampan.Regions.Transactions;
 using Sampan.RocksDb;
+using Sampan.RocksDb.WriteBack;
 using Sampan.Routing;
 
 namespace Sampan.Regions;
@@ -216,7 +217,7 @@ internal sealed class RegionStore : IDisposable
             MemoryBytes = _options.MemoryBytes,
             OpenFilesMax = OpenFilesOf(OpenFiles.GetLimit()),
         };
-        return new CachedStorage(RocksDbStorage.Open(settings), settings.RowCacheBytes);
+        return new CachedStorage(WriteBackStorage.Open(settings), settings.RowCacheBytes);
     }
 
     // Throws when the database has failed, so that the store stops.

@@ -1,6 +1,6 @@
 using Sampan.Base;
 using Sampan.Engine;
-using Sampan.RocksDb;
+using Sampan.RocksDb.WriteBack;
 
 namespace Sampan.Regions.Storage;
 
@@ -91,8 +91,8 @@ internal sealed class CachedStorage : IRegionStorage, IDisposable
     /// <inheritdoc/>
     public void Flush() => _storage.Flush();
 
-    /// <inheritdoc cref="RocksDbStorage.Compact"/>
-    public void Compact(CancellationToken cancellation) => (_storage as RocksDbStorage)?.Compact(cancellation);
+    /// <inheritdoc cref="WriteBackStorage.Compact"/>
+    public void Compact(CancellationToken cancellation) => (_storage as WriteBackStorage)?.Compact(cancellation);
 
     /// <inheritdoc/>
     public void Dispose() => (_storage as IDisposable)?.Dispose();

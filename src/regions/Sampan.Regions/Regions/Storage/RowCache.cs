@@ -83,6 +83,13 @@ internal sealed class RowCache
     /// </summary>
     public void Apply(in StorageChange change, long number)
     {
+        if (_first == _end)
+        {
+            // The caches of followers are mostly empty, and reading a bucket would miss the processor's cache.
+            Clear(number);
+            return;
+        }
+
         var bucket = BucketOf(change.Key.Span, out var tag);
         bucket[0] = Math.Max(bucket[0], number);
         if (SlotOf(change.Key.Span, bucket, tag, out var value) is not (> 0 and var slot))
