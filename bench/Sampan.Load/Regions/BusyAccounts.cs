@@ -57,7 +57,7 @@ internal sealed class BusyAccounts(RegionRun run, RegionCluster cluster, KeyValu
     {
         byte[][] starts = [.. _keys.Select(keys => keys[0])];
         await cluster.SplitAsync(starts[1..]);
-        await cluster.LeadAsync(starts, RegionCluster.Members);
+        await cluster.LeadAsync(starts, members: 1);
         foreach (var keys in _keys.SelectMany(keys => keys.Chunk(1000)))
         {
             await cluster.Store.WriteAsync([.. keys.Select(key => Add(key, Transfers.Balance))]);

@@ -28,7 +28,7 @@ internal static class OneRegion
         {
             await OfEtcdAsync(kind, WarmingCallers);
             await OfRegionAsync(kind, WarmingCallers);
-            foreach (var callers in (int[])[64, 1024])
+            foreach (var callers in (int[])[1, 64, 1024])
             {
                 var (own, other) = ($"one region: {name}, {callers} callers", $"etcd's API: {name}, {callers} callers");
                 var called = $"one region by Kv: {name}, {callers} callers";

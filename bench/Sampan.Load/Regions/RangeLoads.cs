@@ -53,7 +53,7 @@ internal sealed class RangeLoads(RegionRun run, RegionCluster cluster)
     {
         byte[][] starts = [.. Enumerable.Range(0, Regions).Select(region => KeyOf(region * (Keys / Regions)))];
         await cluster.SplitAsync(starts[1..]);
-        await cluster.LeadAsync(starts, RegionCluster.Members);
+        await cluster.LeadAsync(starts, members: 1);
         foreach (var numbers in Enumerable.Range(0, Keys).Chunk(Callers))
         {
             await _store.WriteAsync([.. numbers.Select(number => Put(KeyOf(number), _value))]);

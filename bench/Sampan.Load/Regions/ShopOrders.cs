@@ -19,7 +19,7 @@ internal sealed class ShopOrders(RegionRun run, RegionCluster cluster, KeyValueS
         var shop = new ShopOrders(run, cluster, [cluster.Store, first.KeyValues(), second.KeyValues()]);
         byte[][] starts = [[.. "account/"u8], [.. "order/"u8], [.. "product/"u8]];
         await cluster.SplitAsync(starts[1..]);
-        await cluster.LeadAsync(starts, RegionCluster.Members);
+        await cluster.LeadAsync(starts, members: 1);
         await cluster.Store.WriteAsync(Add("product/0", 1_000_000_000), Add("product/1", 1_000_000_000));
 
         // The first round warms up.

@@ -83,7 +83,7 @@ internal sealed class Transfers(KeyValueStore store)
     {
         byte[][] starts = [.. Enumerable.Range(0, Regions).Select(region => _balances[region * Accounts / Regions])];
         await cluster.SplitAsync(starts[1..]);
-        await cluster.LeadAsync(starts, RegionCluster.Members);
+        await cluster.LeadAsync(starts, members: 1);
         foreach (var keys in _balances.Chunk(Callers))
         {
             await store.WriteAsync([.. keys.Select(key => Add(key, Balance))]);
