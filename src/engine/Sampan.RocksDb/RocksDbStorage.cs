@@ -89,10 +89,14 @@ internal sealed class RocksDbStorage : IIngestingStorage
         using var settings = Options.Parse(TextOf(options), folder);
         FileDeletions.Limit(settings);
         Compactions.AfterDeletions(settings, AdjacentEntries, AdjacentDeletionsMax);
-        nint error = 0;
-        var database = Database.Open(settings, folder, ref error);
-        Failures.ThrowIfAny(error, "open", folder);
         var sorted = new SortedFile(folder, $"compression=kNoCompression;block_based_table_factory={{{FileFormat}}}");
+        var database = sorted.OpenDatabase(() =>
+        {
+            nint error = 0;
+            var opened = Database.Open(settings, folder, ref error);
+            Failures.ThrowIfAny(error, "open", folder);
+            return opened;
+        });
         return new RocksDbStorage(folder, database, options, sorted);
     }
 
@@ -126,7 +130,10 @@ internal sealed class RocksDbStorage : IIngestingStorage
     public void Ingest(IEnumerable<StorageChange> sorted)
     {
         // RocksDB would flush only buffers whose keys overlap the file, so a crash could keep the file without them.
-        Flush();
+        // An ordinary flush would wait for compactions just before the storage counts as throttled.
+        using var atOnce = new NativeObject(Options.CreateForFlushes(), Options.DestroyForFlushes, _database);
+        Options.AllowStall(atOnce, 1);
+        Flush(atOnce);
         _sorted.Ingest(_database, sorted);
     }
 
@@ -168,12 +175,7 @@ internal sealed class RocksDbStorage : IIngestingStorage
     }
 
     /// <inheritdoc/>
-    public void Flush()
-    {
-        nint error = 0;
-        Database.Flush(_address, _flushes, ref error);
-        Failures.ThrowIfAny(error, "flush", _folder);
-    }
+    public void Flush() => Flush(_flushes);
 
     /// <summary>Flushes, and creates a folder with a copy of the database.</summary>
     public void SaveCheckpoint(string folder)
@@ -222,6 +224,13 @@ internal sealed class RocksDbStorage : IIngestingStorage
             isCanceled = true;
             Compactions.Cancel(_database);
         }
+    }
+
+    private void Flush(NativeObject options)
+    {
+        nint error = 0;
+        Database.Flush(_address, options, ref error);
+        Failures.ThrowIfAny(error, "flush", _folder);
     }
 
     private ulong ReadProperty(string name)

@@ -1,3 +1,4 @@
+using System.Text.RegularExpressions;
 using Sampan.Base;
 using Sampan.Engine;
 using Sampan.Io;
@@ -8,30 +9,71 @@ namespace Sampan.RocksDb;
 /// <summary>The file in which sorted changes enter a database. One thread at a time.</summary>
 /// <param name="folder">The folder of the database.</param>
 /// <param name="settings">RocksDB's options for the format of the file.</param>
-internal sealed class SortedFile(string folder, string settings)
+internal sealed partial class SortedFile(string folder, string settings)
 {
     /// <summary>The name of the file until it belongs to the database.</summary>
     public const string Name = "sorted.new";
 
+    private readonly OsFileSystem _files = new();
     private readonly string _path = Path.Combine(folder, Name);
+
+    // The size that the file had when the disk became full; 0 if the last one has fit.
+    private long _refusedBytes;
+
+    /// <summary>Opens the database with a function, and deletes the file that an earlier process has left.</summary>
+    /// <remarks>
+    /// If the sync of its list of tables fails, RocksDB deletes its link to the new table, although the list may name
+    /// that table afterward. The file is then the only copy. RocksDB verifies the size and the ID of each table.
+    /// </remarks>
+    public nint OpenDatabase(Func<nint> open)
+    {
+        if (!_files.FileExists(_path))
+        {
+            return open();
+        }
+
+        nint database;
+        try
+        {
+            database = open();
+        }
+        catch (FileSystemException failure) when (FindMissingTable(failure) is { } table)
+        {
+            database = OpenWith(table, open);
+        }
+
+        Delete(_path);
+        return database;
+    }
 
     /// <summary>Writes the file, and moves it into the database.</summary>
     public void Ingest(NativeObject database, IEnumerable<StorageChange> sorted)
     {
-        // After a crash, the name can be a second link to a table of the database, which writing would destroy.
-        Delete();
+        // The name can be a second link to a table of the database, which writing would destroy.
+        Delete(_path);
+        if (_refusedBytes > 0 && DiskUsage.Read(folder).FreeBytes <= _refusedBytes + RocksDbStorage.PartBytes)
+        {
+            // Another attempt would take the last space from the log.
+            throw new FileSystemException(FileFailure.NoSpace, "write", folder, "the disk is still full");
+        }
+
         try
         {
             Write(sorted);
-            MoveInto(database);
+            _refusedBytes = 0;
         }
-        catch (FileSystemException failure) when (failure.Failure == FileFailure.NoSpace)
+        catch (FileSystemException)
         {
-            // The log needs the space.
-            Delete();
+            _refusedBytes = new FileInfo(_path) is { Exists: true } partial ? partial.Length : 0;
+            Delete(_path);
             throw;
         }
+
+        MoveInto(database);
     }
+
+    [GeneratedRegex(@"[0-9]+\.sst", RegexOptions.None, matchTimeoutMilliseconds: 1000)]
+    private static partial Regex TableName();
 
     private static void Add(nint writer, in StorageChange change, ref nint error)
     {
@@ -54,13 +96,41 @@ internal sealed class SortedFile(string folder, string settings)
         }
     }
 
-    private void Delete()
+    private string? FindMissingTable(FileSystemException failure) => TableName().Matches(failure.Message)
+        .Select(name => Path.Combine(folder, name.Value))
+        .FirstOrDefault(table => !_files.FileExists(table));
+
+    private nint OpenWith(string table, Func<nint> open)
     {
-        var files = new OsFileSystem();
-        if (files.FileExists(_path))
+        _files.Rename(_path, table);
+        try
         {
-            files.DeleteFile(_path);
+            _files.SyncDirectory(folder);
+            return open();
         }
+        catch (FileSystemException)
+        {
+            _files.Rename(table, _path);
+            throw;
+        }
+    }
+
+    private void Delete(string path)
+    {
+        if (_files.FileExists(path))
+        {
+            _files.DeleteFile(path);
+        }
+    }
+
+    // RocksDB copies the file only after some of the errors with which file systems refuse links.
+    private bool CanLink()
+    {
+        var link = $"{_path}.link";
+        Delete(link);
+        var isLinked = _files.TryLink(_path, link);
+        Delete(link);
+        return isLinked;
     }
 
     private void Write(IEnumerable<StorageChange> sorted)
@@ -98,7 +168,7 @@ internal sealed class SortedFile(string folder, string settings)
     private void MoveInto(NativeObject database)
     {
         using var options = new NativeObject(SortedFiles.CreateIngestOptions(), SortedFiles.DestroyIngestOptions);
-        SortedFiles.MoveFiles(options, 1);
+        SortedFiles.MoveFiles(options, CanLink() ? (byte)1 : (byte)0);
 
         // This also returns the file to the operating system's cache. Otherwise reads of the keys that were written
         // last would wait for the disk.
@@ -107,5 +177,8 @@ internal sealed class SortedFile(string folder, string settings)
         nint error = 0;
         SortedFiles.Ingest(database, [_path], 1, options, ref error);
         Failures.ThrowIfAny(error, "write", folder);
+
+        // It remains if RocksDB has copied it.
+        Delete(_path);
     }
 }

@@ -203,6 +203,46 @@ public sealed class RocksDbStorageTests : IDisposable
 
     [Fact]
     [Trait("Level", "Slow")]
+    public void A_table_that_RocksDB_has_unlinked_after_a_failed_sync_returns()
+    {
+        using (var storage = _database.Open())
+        {
+            Ingest(storage, "a"u8);
+        }
+
+        var left = Path.Combine(_database.Folder, SortedFile.Name);
+        File.Move(Assert.Single(Directory.GetFiles(_database.Folder, "*.sst")), left);
+
+        using var found = _database.Open();
+        Assert.True(found.TryRead("a"u8, out _));
+        Assert.False(File.Exists(left));
+    }
+
+    [Fact]
+    [Trait("Level", "Slow")]
+    public void Another_sorted_file_does_not_replace_a_lost_table()
+    {
+        using (var storage = _database.Open())
+        {
+            Ingest(storage, "a"u8);
+        }
+
+        using var other = new TemporaryDatabase();
+        using (var storage = other.Open())
+        {
+            Ingest(storage, "b"u8);
+        }
+
+        var lost = Assert.Single(Directory.GetFiles(_database.Folder, "*.sst"));
+        File.Delete(lost);
+        File.Copy(Directory.GetFiles(other.Folder, "*.sst")[0], Path.Combine(_database.Folder, SortedFile.Name));
+
+        Assert.Throws<FileSystemException>(() => _database.Open());
+        Assert.False(File.Exists(lost));
+    }
+
+    [Fact]
+    [Trait("Level", "Slow")]
     public void Only_the_owner_may_read_the_folder()
     {
         _database.Open().Dispose();

@@ -37,6 +37,9 @@ internal static partial class Options
     [LibraryImport(Database.Library, EntryPoint = "rocksdb_flushoptions_create")]
     public static partial nint CreateForFlushes();
 
+    [LibraryImport(Database.Library, EntryPoint = "rocksdb_flushoptions_set_allow_write_stall")]
+    public static partial void AllowStall(NativeObject options, byte isAllowed);
+
     [LibraryImport(Database.Library, EntryPoint = "rocksdb_flushoptions_destroy")]
     public static partial void DestroyForFlushes(nint options);
 

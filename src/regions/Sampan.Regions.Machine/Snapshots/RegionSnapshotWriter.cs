@@ -19,7 +19,10 @@ internal sealed class RegionSnapshotWriter : ISnapshotWriter
     private const int PartBytes = 256 * 1024;
 
     private readonly IStorageView _view;
-    private readonly IStorageCursor _cursor;
+    private readonly KeyRange _keys;
+
+    // A cursor keeps the storage's tables in memory, and a writer can wait long behind those of other regions.
+    private IStorageCursor? _cursor;
 
     // What the next part begins with: an entry can be larger than a part.
     private readonly ByteWriter _rest = new();
@@ -30,7 +33,7 @@ internal sealed class RegionSnapshotWriter : ISnapshotWriter
     public RegionSnapshotWriter(RegionState state, RegionKeys keys, IStorageView view)
     {
         _view = view;
-        _cursor = view.Scan(keys.AllButState);
+        _keys = keys.AllButState;
         _rest.Bytes(state.EncodeAt(appliedIndex: 0));
     }
 
@@ -57,12 +60,13 @@ internal sealed class RegionSnapshotWriter : ISnapshotWriter
     /// <inheritdoc/>
     public void Dispose()
     {
-        _cursor.Dispose();
+        _cursor?.Dispose();
         _view.Dispose();
     }
 
     private bool ReadNext()
     {
+        _cursor ??= _view.Scan(_keys);
         _rest.Clear();
         while (_rest.Written.Length < PartBytes && _cursor.Next())
         {
