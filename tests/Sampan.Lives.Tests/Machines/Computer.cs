@@ -93,6 +93,7 @@ internal sealed class Computer(World world, ulong number) : IWorkerAlarm, ILogge
             ReadBootTime = _ => DateTimeOffset.UnixEpoch.AddMinutes(_boots),
             Processors = world.Choose([2, 16]),
             ReadCpuTime = () => CpuTime,
+            ReadCpuWaitTime = () => TimeSpan.Zero,
             NextRandom = world.Random.Fork().Next,
             Fit = options => options with
             {

@@ -25,7 +25,7 @@ public sealed class DecisionTests
             var prng = new Prng(seed);
             var silence = new Dictionary<ulong, TimeSpan>();
             var placement = Draw(prng, silence);
-            var idle = placement.State.Stores.Keys.ToDictionary(store => store, _ => new StoreUsage(0, 1, false));
+            var idle = placement.State.Stores.Keys.ToDictionary(store => store, _ => new StoreUsage(0, 1));
             var usage = seed % 2 == 0
                 ? TestPlacement.ShortageAt(placement.Time)
                 : ClusterUsage.Unknown.After(idle, placement.State, placement.Time);

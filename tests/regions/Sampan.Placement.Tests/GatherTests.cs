@@ -22,13 +22,50 @@ public sealed class GatherTests
     [InlineData(0.45, 0.2, 0.1, null)]
     [InlineData(0.74, 0.1, 0.1, null)]
     [InlineData(0.75, 0.1, 0.1, 3UL)]
-    [InlineData(0.1, 0.75, 0.1, 3UL)]
+    [InlineData(0.1, 0.75, 0.1, null)]
     public void The_CPU_time_of_the_leaders_decides(double first, double second, double third, ulong? next) =>
         Assert.Equal(next, NextLeader(_cluster.Measured(Busy(first), Busy(second), Busy(third))));
 
+    [Theory]
+    [InlineData(0.1, 0.1, 1UL)]
+    [InlineData(0.2, 0.2, null)]
+    [InlineData(0.5, 0.0, 3UL)]
+    public void The_reads_from_the_disk_add_up(double first, double second, ulong? next) => Assert.Equal(
+        next,
+        NextLeader(_cluster.Measured(_idle with { DiskShare = first }, _idle with { DiskShare = second }, _idle)));
+
+    [Theory]
+    [InlineData(0.2, 0.2, 1UL)]
+    [InlineData(0.3, 0.0, null)]
+    [InlineData(0.6, 0.0, 3UL)]
+    [InlineData(0.6, 0.6, null)]
+    public void A_leader_that_waits_for_a_CPU_is_relieved_if_another_store_does_not(
+        double first, double others, ulong? next)
+    {
+        var other = _idle with { CpuWaitShare = others };
+
+        Assert.Equal(next, NextLeader(_cluster.Measured(_idle with { CpuWaitShare = first }, other, other)));
+    }
+
+    [Theory]
+    [InlineData(0.4, null)]
+    [InlineData(0.9, 3UL)]
+    public void Regions_with_few_requests_count_too(double share, ulong? next)
+    {
+        _cluster.Region(TestPlacement.Region(1, "..h", [1, 2, 3], requests: 75))
+            .Region(TestPlacement.Region(2, "h..p", [1, 2, 3], requests: 75))
+            .Region(TestPlacement.Region(3, "p..", [2, 1, 3], requests: 75));
+
+        Assert.Equal(next, NextLeader(_cluster.Measured(Busy(share), Busy(0.4), _idle)));
+    }
+
     [Fact]
-    public void A_leader_that_waits_for_its_disk_is_relieved() =>
-        Assert.Equal(3UL, NextLeader(_cluster.Measured(_idle with { IsDiskBusy = true }, _idle, _idle)));
+    public void A_window_gathers_no_leader()
+    {
+        var overview = _cluster.Measured(_idle, _idle, _idle).Overview;
+
+        Assert.Null(BalanceScheduler.FindNext(new RegionWindow(overview, first: 1).Complete(overview)));
+    }
 
     [Fact]
     public void A_sick_disk_gets_no_leader() =>
@@ -80,7 +117,7 @@ public sealed class GatherTests
         Assert.Equal(spreads, _cluster.Overview.SpreadsLeaders);
     }
 
-    private static StoreUsage Busy(double share) => new(share * 4, Cores: 4, IsDiskBusy: false);
+    private static StoreUsage Busy(double share) => new(share * 4, Cores: 4);
 
     private static ulong? NextLeader(SchedulerCase cluster) => BalanceScheduler.FindNext(cluster.Overview)?.Goal.Leader;
 }

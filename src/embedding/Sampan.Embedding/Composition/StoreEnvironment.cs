@@ -28,6 +28,9 @@ internal sealed record StoreEnvironment
     /// <summary>Returns the CPU time that the process has used.</summary>
     public Func<TimeSpan> ReadCpuTime { get; init; } = static () => Environment.CpuUsage.TotalTime;
 
+    /// <summary>Returns how long the threads of the process have waited for a CPU.</summary>
+    public Func<TimeSpan> ReadCpuWaitTime { get; init; } = CpuPressure.ReadWaitTime;
+
     /// <summary>Returns random bits for identities and seeds.</summary>
     public Func<ulong> NextRandom { get; init; } = RandomBits.Next;
 

@@ -221,6 +221,9 @@ internal sealed class StoreHost : IDisposable
     /// <inheritdoc cref="StoreEnvironment.ReadCpuTime"/>
     public TimeSpan ReadCpuTime() => _environment.ReadCpuTime();
 
+    /// <inheritdoc cref="StoreEnvironment.ReadCpuWaitTime"/>
+    public TimeSpan ReadCpuWaitTime() => _environment.ReadCpuWaitTime();
+
     /// <inheritdoc cref="StoreEnvironment.NextRandom"/>
     public ulong NextRandom() => _environment.NextRandom();
 

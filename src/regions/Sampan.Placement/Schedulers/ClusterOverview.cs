@@ -110,6 +110,9 @@ internal sealed class ClusterOverview
     /// <summary>The learners of the cluster that may only be on their way to becoming voters.</summary>
     internal IReadOnlyCollection<ulong> Joining { get; init; } = [];
 
+    /// <summary>Whether it has only the regions of a <see cref="RegionWindow"/>.</summary>
+    internal bool IsWindow { get; set; }
+
     /// <summary>How busy the machines are.</summary>
     internal ClusterUsage Usage { get; init; } = ClusterUsage.Unknown;
 

@@ -21,17 +21,19 @@ internal sealed record ClusterUsage
     /// <summary>Whether the leaders of keys are spread by their load. Otherwise they are gathered.</summary>
     public bool SpreadsLeaders => Shortage is not null;
 
-    // When a store that leads busy regions was short last, and the requests of the whole cluster at that time.
+    // When a store that leads several regions was short last, and the requests of the whole cluster at that time.
     private (DateTimeOffset Time, long Requests)? Shortage { get; init; }
 
     /// <summary>Returns the usage after another measurement.</summary>
     public ClusterUsage After(IReadOnlyDictionary<ulong, StoreUsage> stores, PlacementState state, DateTimeOffset time)
     {
-        var busy = state.Regions.Values.Select(region => region.Report).OfType<ReportedRegion>()
-            .Where(region => ClusterOverview.LoadOf(region) > 0)
+        // A large cluster can be overloaded although each of its regions counts as idle.
+        var regions = state.Regions.Values.Select(region => region.Report).OfType<ReportedRegion>()
+            .Where(region => region.Keys is not null)
             .ToArray();
-        var requests = busy.Sum(ClusterOverview.LoadOf);
-        if (Array.Exists(busy, region => stores.TryGetValue(region.Leader, out var usage) && usage.IsShort))
+        var requests = regions.Sum(region => region.RequestsPerSecond);
+        var leaders = regions.CountBy(region => region.Leader).Where(led => led.Value > 1).Select(led => led.Key);
+        if (leaders.Any(leader => stores.TryGetValue(leader, out var usage) && usage.IsShortAmong(stores.Values)))
         {
             return new ClusterUsage { Stores = stores, Shortage = (time, requests) };
         }

@@ -16,6 +16,12 @@ internal static class GatherScheduler
     /// <summary>Finds the next decision among the stores that answer; null if no leader should move.</summary>
     public static Decide? FindNext(ClusterOverview overview, StoreLoad[] stores)
     {
+        if (overview.IsWindow)
+        {
+            // A window lacks the history of decisions, and gathering is never urgent.
+            return null;
+        }
+
         var ranked = stores.OrderByDescending(store => store.Led).ThenBy(store => store.Id).ToArray();
         var recent = overview.State.Decisions.Where(decision => overview.Time - decision.Time < _decisionRest)
             .Select(decision => decision.Region)
@@ -43,21 +49,21 @@ internal static class GatherScheduler
         return null;
     }
 
-    // The measurements lag behind the decisions, so the store must have room for all work of the other busy leaders.
+    // The measurements lag behind the decisions, so the store must have room for all work of the other leaders.
     private static bool HasRoom(ClusterOverview overview, StoreLoad target)
     {
         var measured = overview.Usage.Stores;
-        var otherCores = 0.0;
-        foreach (var other in overview.Stores.Where(store => store != target && store.Requests > 0))
+        var others = new List<StoreUsage>();
+        foreach (var other in overview.Stores.Where(store => store != target && store.Led > 0))
         {
             if (!measured.TryGetValue(other.Id, out var usage))
             {
                 return false;
             }
 
-            otherCores += usage.BusyCores;
+            others.Add(usage);
         }
 
-        return measured.TryGetValue(target.Id, out var own) && own.HasRoomFor(otherCores);
+        return measured.TryGetValue(target.Id, out var own) && own.HasRoomFor(others);
     }
 }

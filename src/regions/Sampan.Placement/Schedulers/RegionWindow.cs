@@ -42,6 +42,7 @@ internal sealed class RegionWindow
                 (store.Bytes + bytes, store.Requests + requests, store.Led + led);
         }
 
+        window.IsWindow = true;
         return window;
     }
 }

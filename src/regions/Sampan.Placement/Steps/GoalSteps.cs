@@ -28,14 +28,14 @@ internal static class GoalSteps
             _ => Impossible($"the kind of the goal is {(int)goal.Kind}, which this release does not know"),
         };
 
-    /// <summary>Whether a region, or the target of its goal, has got a goal that an earlier state lacks.</summary>
+    /// <summary>Whether a later decision has changed the goal of a region, or that of its target.</summary>
     public static bool IsOutdated(PlacementState earlier, PlacementState latest, ulong region)
     {
         var target = earlier.Regions.GetValueOrDefault(region)?.Goal?.Target ?? 0;
-        return HasLaterGoal(region) || HasLaterGoal(target);
+        return latest.LastDecision > earlier.LastDecision && (HasOtherGoal(region) || HasOtherGoal(target));
 
-        bool HasLaterGoal(ulong number) =>
-            latest.Regions.GetValueOrDefault(number)?.Goal?.Decision > earlier.LastDecision;
+        bool HasOtherGoal(ulong number) => latest.Regions.GetValueOrDefault(number)?.Goal?.Decision
+            != earlier.Regions.GetValueOrDefault(number)?.Goal?.Decision;
     }
 
     /// <summary>Finds the next step of a region without a goal.</summary>

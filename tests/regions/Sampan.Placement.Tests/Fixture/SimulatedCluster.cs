@@ -300,7 +300,7 @@ internal sealed class SimulatedCluster
     private void Decide()
     {
         var measured = _disks.Keys.Where(IsRunning).ToDictionary(
-            store => store, store => new StoreUsage((double)RequestsOf(store) / Capacity, Cores: 1, IsDiskBusy: false));
+            store => store, store => new StoreUsage((double)RequestsOf(store) / Capacity, Cores: 1));
         _usage = _usage.After(measured, State, _placement.Time);
         for (var decisions = 0; decisions < 20; decisions++)
         {

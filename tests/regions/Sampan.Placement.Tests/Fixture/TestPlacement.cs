@@ -85,8 +85,10 @@ internal sealed class TestPlacement
     /// <summary>Returns a usage after which the schedulers spread the leaders.</summary>
     public static ClusterUsage ShortageAt(DateTimeOffset time)
     {
-        var busy = new TestPlacement().Stores(string.Empty).Region(Region(1, "..", [1], requests: 1_000));
-        var measured = new Dictionary<ulong, StoreUsage> { [1] = new(BusyCores: 1, Cores: 1, IsDiskBusy: false) };
+        var busy = new TestPlacement().Stores(string.Empty)
+            .Region(Region(1, "..m", [1]))
+            .Region(Region(2, "m..", [1]));
+        var measured = new Dictionary<ulong, StoreUsage> { [1] = new(BusyCores: 1, Cores: 1) };
         return ClusterUsage.Unknown.After(measured, busy.State, time);
     }
 
