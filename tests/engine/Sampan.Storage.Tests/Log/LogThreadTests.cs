@@ -33,7 +33,7 @@ public sealed class LogThreadTests : IDisposable
         log.Append(LogBatch.Of(LogScripts.Entries(_idle.Value, term: 1, first: 1, Idle)));
         using var reader = new Reader(log);
         reader.Start();
-        WriteRounds(log, reader, firstRound: 1, last: 0);
+        var last = WriteRounds(log, reader, firstRound: 1, last: 0);
         reader.Stop();
 
         Assert.Empty(reader.Errors);
@@ -41,6 +41,9 @@ public sealed class LogThreadTests : IDisposable
         // Otherwise, no segment was recycled or copied during the reads.
         var newest = files.List(folder).Where(name => name.EndsWith(".log", StringComparison.Ordinal)).Max();
         Assert.True(Convert.ToUInt64(newest?[..16], 16) > 50, $"{newest} is the newest segment");
+
+        // A read that was slow during the last rounds has kept its segment and all later ones.
+        WriteRounds(log, reader: null, firstRound: Rounds + 1, last);
         Assert.InRange(log.SegmentCount, 1, 12);
     }
 
