@@ -31,7 +31,11 @@ internal static class CpuPressure
                 ? TimeSpan.FromMicroseconds(microseconds)
                 : TimeSpan.Zero;
         }
-        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
+        catch (IOException)
+        {
+            return TimeSpan.Zero;
+        }
+        catch (UnauthorizedAccessException)
         {
             return TimeSpan.Zero;
         }
