@@ -139,8 +139,9 @@ internal static class BalanceScheduler
                 }
 
                 // Data never moves against a spread load, or both would move the same regions for ever. A store with
-                // gathered leaders has only regions that it leads.
+                // gathered leaders has only regions that it leads, and so can one with a small disk.
                 bool KeepsLoad(ReportedRegion region) => region.Leader != fullest.Id || !overview.SpreadsLeaders
+                    || (!overview.IsQueue && ClusterOverview.LoadOf(region) == 0)
                     || (region.Voters.Length == 1
                         && emptiest.Requests + ClusterOverview.LoadOf(region) <= fullest.Requests);
 
