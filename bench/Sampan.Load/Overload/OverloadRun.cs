@@ -174,8 +174,9 @@ internal sealed class OverloadRun : IDisposable
             var bytes = _cluster.Processes.Running.Max(process => process.PeakWorkingSet64);
             return (bytes >> 20).ToString(CultureInfo.InvariantCulture);
         }
-        catch (InvalidOperationException)
+        catch (Exception failure) when (failure is InvalidOperationException or ArgumentException)
         {
+            // The second exception is that of a member which has exited just now.
             return "a member has exited";
         }
     }
