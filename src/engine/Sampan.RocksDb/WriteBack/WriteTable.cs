@@ -256,11 +256,11 @@ internal sealed class WriteTable
     private int CopyStep(in KeyRange range, bool isDescending, int last, Span<int> step)
     {
         var isFirst = last == TableRows.None;
+        var bound = isDescending ? range.End : range.Start;
+        var key = isFirst ? bound.Span : _rows.KeyOf(last);
         lock (_gate)
         {
-            return isDescending
-                ? _index.CopyBelow(isFirst ? range.End.Span : _rows.KeyOf(last), step)
-                : _index.CopyFrom(isFirst ? range.Start.Span : _rows.KeyOf(last), includesKey: isFirst, step);
+            return isDescending ? _index.CopyBelow(key, step) : _index.CopyFrom(key, includesKey: isFirst, step);
         }
     }
 
