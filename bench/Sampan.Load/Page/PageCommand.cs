@@ -8,10 +8,10 @@ using static Sampan.Load.Page.MarkdownPage;
 
 namespace Sampan.Load.Page;
 
-/// <summary>Runs the commands of the manual's page of benchmarks, and writes their tables into the page.</summary>
+/// <summary>Runs the commands of the page of benchmark results, and writes their tables into the page.</summary>
 internal static class PageCommand
 {
-    private const string Page = "docs/reference/benchmarks.md", Method = "## Method";
+    private const string Page = "bench/README.md", Method = "## Method";
 
     /// <summary>Returns the command <c>page</c>.</summary>
     public static Command Command()
