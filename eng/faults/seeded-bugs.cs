@@ -55,7 +55,7 @@ void Build()
     }
 
     sources["src/engine/Sampan.Base/SeededBug.cs"] = Sources.SeededBug;
-    sources["src/regions/Sampan.Placement/Runner.cs"] =
+    sources["src/regions/Sampan.Regions.Protocol/Placement/Runner.cs"] =
         """[assembly: System.Runtime.CompilerServices.InternalsVisibleTo("runner")]""";
     sources["runner/runner.csproj"] = Sources.Runner;
     sources["runner/Hunter.cs"] = Sources.Hunter;
@@ -465,7 +465,7 @@ internal static class Sources
             <PackageReference Include="xunit" />
             <Using Include="Xunit" />
             <ProjectReference Include="../src/testing/Sampan.Simulation/Sampan.Simulation.csproj" />
-            <ProjectReference Include="../src/testing/Sampan.Simulation.Workloads/Sampan.Simulation.Workloads.csproj" />
+            <ProjectReference Include="../tests/Sampan.Simulation.Workloads/Sampan.Simulation.Workloads.csproj" />
             <ProjectReference Include="../src/engine/Sampan.Base/Sampan.Base.csproj" />
           </ItemGroup>
         </Project>

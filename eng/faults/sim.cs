@@ -1,5 +1,5 @@
 #:project ../../src/testing/Sampan.Simulation/Sampan.Simulation.csproj
-#:project ../../src/testing/Sampan.Simulation.Workloads/Sampan.Simulation.Workloads.csproj
+#:project ../../tests/Sampan.Simulation.Workloads/Sampan.Simulation.Workloads.csproj
 #:project ../../src/engine/Sampan.Base/Sampan.Base.csproj
 #:property PublishAot=false
 #:property ConcurrentGarbageCollection=false

@@ -23,9 +23,9 @@ internal sealed class UpgradeCommand(
             "upgrade",
             "Keeps a rollback possible while you try a new version.",
             """
-            Run `hold` before you upgrade the members, and `finish` when you want to keep
-            the new version. Without a hold, the cluster can use new formats as soon as
-            all members are upgraded.
+            During a hold, the cluster uses no format that the previous version lacks. A
+            rolling upgrade begins a hold by itself. Run `hold` first if you upgrade all
+            members at once, and `finish` when you want to keep the new version.
 
             Example:
               sampan upgrade hold --endpoints 10.0.0.1:2379

@@ -5,11 +5,11 @@ using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.Logging;
 using Sampan.Cli.Commands;
 using Sampan.Cli.Connections;
-using Sampan.Discovery.Server;
-using Sampan.Discovery.Server.Consul;
-using Sampan.Discovery.Server.Dns;
-using Sampan.Discovery.Server.Registry;
 using Sampan.Grpc;
+using Sampan.Server.Gateways;
+using Sampan.Server.Gateways.Consul;
+using Sampan.Server.Gateways.Dns;
+using Sampan.Server.Gateways.Registry;
 using Sampan.Transport;
 
 namespace Sampan.Cli.Services;

@@ -1,6 +1,6 @@
 using System.CommandLine;
 using System.Net;
-using Sampan.Discovery.Server;
+using Sampan.Server.Gateways;
 
 namespace Sampan.Cli.Services;
 

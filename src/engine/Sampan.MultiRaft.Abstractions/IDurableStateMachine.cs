@@ -14,7 +14,7 @@ namespace Sampan.MultiRaft.Abstractions;
 /// </para>
 /// <para>
 /// It may wait for the disk in its methods: it shares its threads only with state machines of this kind. On a
-/// busy store, commands for which no caller or read waits there are applied together, up to 20 ms later.
+/// busy store, commands for which no caller or read waits there are applied together, up to 100 ms later.
 /// </para>
 /// <para>
 /// If a replica starts with data that is older than its log, it gets a snapshot from its leader. A group whose only

@@ -1,4 +1,4 @@
-using Sampan.Regions.Machine.Format;
+using Sampan.Regions.Protocol;
 
 namespace Sampan;
 

@@ -2,7 +2,7 @@ using System.Diagnostics.Contracts;
 using System.Globalization;
 using Sampan.Ambient;
 using Sampan.MultiRaft.Abstractions;
-using Sampan.Regions.Machine.Writes;
+using Sampan.Regions.Protocol;
 
 namespace Sampan;
 

@@ -2,9 +2,7 @@ using System.Runtime.CompilerServices;
 using Sampan.Base;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Ranges;
-using Sampan.Regions.Machine.Format;
-using Sampan.Regions.Machine.Moves;
-using Sampan.Regions.Machine.Writes;
+using Sampan.Regions.Protocol;
 
 namespace Sampan;
 

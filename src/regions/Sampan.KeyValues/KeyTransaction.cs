@@ -1,6 +1,6 @@
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Ranges;
-using Sampan.Regions.Machine.Writes;
+using Sampan.Regions.Protocol;
 
 namespace Sampan;
 

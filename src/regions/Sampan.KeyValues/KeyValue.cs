@@ -1,5 +1,5 @@
 using System.Text.Json.Serialization;
-using Sampan.Regions.Machine.Format;
+using Sampan.Regions.Protocol;
 
 namespace Sampan;
 

@@ -1,8 +1,6 @@
 using System.Diagnostics;
 using System.Diagnostics.Contracts;
-using Sampan.Regions.Machine.Outbox;
-using Sampan.Regions.Machine.State;
-using Sampan.Regions.Machine.Writes;
+using Sampan.Regions.Protocol;
 
 namespace Sampan;
 

@@ -1,9 +1,7 @@
 using System.Globalization;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Placement;
-using Sampan.Regions.Machine.Outbox;
-using Sampan.Regions.Machine.State;
-using Sampan.Regions.Machine.Writes;
+using Sampan.Regions.Protocol;
 
 namespace Sampan;
 

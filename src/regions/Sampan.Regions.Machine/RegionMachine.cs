@@ -3,7 +3,6 @@ using Sampan.Engine;
 using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Regions.Machine.Backups;
-using Sampan.Regions.Machine.Format;
 using Sampan.Regions.Machine.Moves;
 using Sampan.Regions.Machine.Outbox;
 using Sampan.Regions.Machine.Ranges;
@@ -12,6 +11,7 @@ using Sampan.Regions.Machine.Snapshots;
 using Sampan.Regions.Machine.State;
 using Sampan.Regions.Machine.Transactions;
 using Sampan.Regions.Machine.Writes;
+using Sampan.Regions.Protocol;
 using Sampan.Sessions;
 
 namespace Sampan.Regions.Machine;
@@ -234,7 +234,7 @@ internal sealed class RegionMachine : IStateMachine
             RegionCommandKind.AbortMove => _moves.Abort(body).Encode(),
             RegionCommandKind.FinishMove => _moves.Finish(_state, body).Encode(),
             RegionCommandKind.Repair => _moves.Repair(_state, body).Encode(),
-            RegionCommandKind.RaiseRevision => RevisionRaise.Apply(_state, body).Encode(),
+            RegionCommandKind.RaiseRevision => RaiseRevision(body).Encode(),
             RegionCommandKind.ShareKeys or RegionCommandKind.ShareNumbers => Share(kind).Encode(),
             RegionCommandKind.ReserveForRead => _reservations.Apply(_state, body).Encode(),
             _ => throw new InvalidDataException(
@@ -257,6 +257,17 @@ internal sealed class RegionMachine : IStateMachine
         _answeredConflicts += isWanted ? _conflicts.Count : 0;
         _sessions.End(position, result);
         return isWanted ? result.Encode() : [];
+    }
+
+    private RegionResult RaiseRevision(ReadOnlyMemory<byte> body)
+    {
+        if (RevisionRaise.Decode(body) is not { } least)
+        {
+            return new RegionResult { Status = RegionStatus.Invalid };
+        }
+
+        _state.Revision = Math.Max(_state.Revision, least);
+        return new RegionResult { Status = RegionStatus.Done, Revision = _state.Revision, Region = _state.Report };
     }
 
     private RegionResult Share(RegionCommandKind kind)

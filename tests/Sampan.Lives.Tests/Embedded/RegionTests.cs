@@ -5,9 +5,7 @@ using Sampan.MultiRaft.Abstractions;
 using Sampan.Placement;
 using Sampan.Placement.Commands;
 using Sampan.Placement.State;
-using Sampan.Regions.Machine.Format;
-using Sampan.Regions.Machine.Moves;
-using Sampan.Regions.Machine.State;
+using Sampan.Regions.Protocol;
 using Sampan.Routing;
 
 namespace Sampan.Lives.Tests.Embedded;

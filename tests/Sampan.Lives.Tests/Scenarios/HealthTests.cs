@@ -11,7 +11,7 @@ using Sampan.MultiRaft.Abstractions;
 using Sampan.Placement;
 using Sampan.Queue.Machine;
 using Sampan.Regions.Health;
-using Sampan.Regions.Machine.Format;
+using Sampan.Regions.Protocol;
 using Sampan.Server.KeyValues;
 
 namespace Sampan.Lives.Tests.Scenarios;

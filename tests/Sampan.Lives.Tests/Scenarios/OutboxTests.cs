@@ -8,6 +8,7 @@ using Sampan.Placement;
 using Sampan.Placement.Rules;
 using Sampan.Queue.Outbox;
 using Sampan.Regions.Machine.Outbox;
+using Sampan.Regions.Protocol;
 using Sampan.Server.Queue;
 using static Sampan.KeyWrite;
 

@@ -47,8 +47,13 @@ public sealed class WriteBackTests : IDisposable
         for (var seed = 1UL; seed <= 8; seed++)
         {
             using var database = new TemporaryDatabase();
-            using var model = new WriteBackModel(new Prng(seed), _ => database.Open());
-            model.Run(steps: 600);
+            using (var model = new WriteBackModel(new Prng(seed), _ => database.Open()))
+            {
+                model.Run(steps: 600);
+            }
+
+            // A view that is left open would keep the database locked, and its compactions running.
+            database.Open().Dispose();
         }
     }
 

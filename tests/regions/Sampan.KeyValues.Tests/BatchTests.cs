@@ -1,7 +1,7 @@
 using Sampan.Base;
 using Sampan.KeyValues.Tests.Fixture;
 using Sampan.MultiRaft.Abstractions;
-using Sampan.Regions.Machine.Format;
+using Sampan.Regions.Protocol;
 using Sampan.Routing;
 using Sampan.Testing;
 using static Sampan.KeyWrite;

@@ -2,6 +2,7 @@ using Sampan.Base;
 using Sampan.KeyValues.Tests.Fixture;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Regions.Machine.Transactions;
+using Sampan.Regions.Protocol;
 using static Sampan.KeyWrite;
 
 namespace Sampan.KeyValues.Tests;

@@ -1,7 +1,7 @@
 using Sampan.KeyValues.Tests.Fixture;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Regions;
-using Sampan.Regions.Machine.Format;
+using Sampan.Regions.Protocol;
 using Sampan.Testing;
 
 namespace Sampan.KeyValues.Tests;

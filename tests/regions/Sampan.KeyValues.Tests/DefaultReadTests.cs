@@ -2,7 +2,7 @@ using Sampan.Base;
 using Sampan.KeyValues.Tests.Fixture;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Ranges;
-using Sampan.Regions.Machine.Transactions;
+using Sampan.Regions.Protocol;
 using Sampan.Testing;
 using static Sampan.KeyWrite;
 

@@ -1,6 +1,6 @@
 using Sampan.KeyValues.Tests.Fixture;
 using Sampan.MultiRaft.Abstractions;
-using Sampan.Regions.Machine.Format;
+using Sampan.Regions.Protocol;
 using static Sampan.KeyWrite;
 
 namespace Sampan.KeyValues.Tests;

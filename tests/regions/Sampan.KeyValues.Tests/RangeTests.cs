@@ -1,9 +1,8 @@
 using Sampan.Base;
 using Sampan.KeyValues.Tests.Fixture;
 using Sampan.MultiRaft.Abstractions;
-using Sampan.Regions.Machine.Format;
-using Sampan.Regions.Machine.Transactions;
 using Sampan.Regions.Machine.Writes;
+using Sampan.Regions.Protocol;
 using static Sampan.KeyWrite;
 
 namespace Sampan.KeyValues.Tests;

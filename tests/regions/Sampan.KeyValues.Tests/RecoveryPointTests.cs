@@ -3,14 +3,13 @@ using Sampan.Engine;
 using Sampan.KeyValues.Tests.Fixture;
 using Sampan.Regions.Backups;
 using Sampan.Regions.Machine.Backups;
-using Sampan.Regions.Machine.Moves;
-using Sampan.Regions.Machine.Transactions;
+using Sampan.Regions.Protocol;
 using Sampan.Regions.Recovery;
 using Sampan.Routing;
-using Sampan.TestSupport;
 using Sampan.Testing;
 using Sampan.Testing.Files;
 using Sampan.Testing.Regions;
+using Sampan.TestSupport;
 using static Sampan.KeyWrite;
 
 namespace Sampan.KeyValues.Tests;

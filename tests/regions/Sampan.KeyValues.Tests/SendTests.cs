@@ -1,9 +1,8 @@
 using Sampan.KeyValues.Tests.Fixture;
 using Sampan.Placement.Rules;
 using Sampan.Placement.State;
-using Sampan.Regions.Machine.Format;
 using Sampan.Regions.Machine.Outbox;
-using Sampan.Regions.Machine.Transactions;
+using Sampan.Regions.Protocol;
 using static Sampan.KeyWrite;
 
 namespace Sampan.KeyValues.Tests;

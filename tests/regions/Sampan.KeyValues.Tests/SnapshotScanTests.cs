@@ -1,7 +1,7 @@
 using Sampan.KeyValues.Tests.Fixture;
 using Sampan.MultiRaft.Abstractions;
-using Sampan.Regions.Machine.Transactions;
 using Sampan.Regions.Machine.Writes;
+using Sampan.Regions.Protocol;
 using static Sampan.KeyWrite;
 
 namespace Sampan.KeyValues.Tests;

@@ -5,7 +5,7 @@ using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Placement.Rules;
 using Sampan.Regions;
-using Sampan.Regions.Machine.Routing;
+using Sampan.Regions.Protocol;
 using Sampan.Routing;
 using Sampan.Sessions;
 using static Sampan.KeyWrite;

@@ -1,8 +1,8 @@
 using System.Globalization;
 using Sampan.Base;
-using Sampan.Regions.Machine.Format;
 using Sampan.Regions.Machine.Moves;
 using Sampan.Regions.Machine.Tests.Fixture;
+using Sampan.Regions.Protocol;
 using static Sampan.Regions.Machine.Tests.Fixture.TestRegion;
 
 namespace Sampan.Regions.Machine.Tests;

@@ -1,9 +1,7 @@
 using System.Security.Cryptography;
 using Sampan.Base;
-using Sampan.Regions.Machine.Format;
 using Sampan.Regions.Machine.Tests.Fixture;
-using Sampan.Regions.Machine.Transactions;
-using Sampan.Regions.Machine.Writes;
+using Sampan.Regions.Protocol;
 using Sampan.Sessions;
 
 namespace Sampan.Regions.Machine.Tests;

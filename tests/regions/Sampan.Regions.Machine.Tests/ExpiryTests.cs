@@ -1,8 +1,8 @@
 using Sampan.Base;
-using Sampan.Regions.Machine.Format;
 using Sampan.Regions.Machine.State;
 using Sampan.Regions.Machine.Tests.Fixture;
 using Sampan.Regions.Machine.Writes;
+using Sampan.Regions.Protocol;
 using static Sampan.Regions.Machine.Tests.Fixture.TestRegion;
 
 namespace Sampan.Regions.Machine.Tests;

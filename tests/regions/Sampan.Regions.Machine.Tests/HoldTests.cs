@@ -1,8 +1,8 @@
 using Sampan.Base;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Regions.Machine.Backups;
-using Sampan.Regions.Machine.Format;
 using Sampan.Regions.Machine.Tests.Fixture;
+using Sampan.Regions.Protocol;
 
 namespace Sampan.Regions.Machine.Tests;
 

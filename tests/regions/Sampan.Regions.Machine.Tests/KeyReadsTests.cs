@@ -3,6 +3,7 @@ using Sampan.Engine;
 using Sampan.Model;
 using Sampan.Regions.Machine.Reads;
 using Sampan.Regions.Machine.State;
+using Sampan.Regions.Protocol;
 
 namespace Sampan.Regions.Machine.Tests;
 

@@ -1,10 +1,10 @@
 using Sampan.Base;
 using Sampan.Model;
-using Sampan.Regions.Machine.Format;
 using Sampan.Regions.Machine.Moves;
 using Sampan.Regions.Machine.Tests.Fixture;
+using Sampan.Regions.Protocol;
 using static Sampan.Regions.Machine.Tests.Fixture.TestRegion;
-using static Sampan.Regions.Machine.Writes.WriteOperation;
+using static Sampan.Regions.Protocol.WriteOperation;
 
 namespace Sampan.Regions.Machine.Tests;
 

@@ -1,5 +1,5 @@
-using Sampan.Regions.Machine.Format;
 using Sampan.Regions.Machine.Tests.Fixture;
+using Sampan.Regions.Protocol;
 using Sampan.Sessions;
 using static Sampan.Regions.Machine.Tests.Fixture.TestRegion;
 

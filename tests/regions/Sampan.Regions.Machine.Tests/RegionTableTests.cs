@@ -1,6 +1,6 @@
 using Sampan.Base;
 using Sampan.Model;
-using Sampan.Regions.Machine.Routing;
+using Sampan.Regions.Protocol;
 using static Sampan.Regions.Machine.Tests.Fixture.TestRegion;
 
 namespace Sampan.Regions.Machine.Tests;

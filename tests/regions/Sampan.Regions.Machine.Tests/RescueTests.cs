@@ -1,9 +1,9 @@
 using Sampan.Base;
-using Sampan.Regions.Machine.Format;
 using Sampan.Regions.Machine.Moves;
 using Sampan.Regions.Machine.Rescue;
 using Sampan.Regions.Machine.State;
 using Sampan.Regions.Machine.Tests.Fixture;
+using Sampan.Regions.Protocol;
 using Sampan.TestSupport.Levels;
 using static Sampan.Regions.Machine.Tests.Fixture.TestRegion;
 

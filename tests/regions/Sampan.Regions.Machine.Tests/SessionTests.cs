@@ -1,13 +1,13 @@
 using Sampan.Base;
 using Sampan.Json;
-using Sampan.Regions.Machine.Format;
 using Sampan.Regions.Machine.State;
 using Sampan.Regions.Machine.Tests.Fixture;
 using Sampan.Regions.Machine.Writes;
+using Sampan.Regions.Protocol;
 using Sampan.Sessions;
 using Sampan.Testing.Regions;
 using static Sampan.Regions.Machine.Tests.Fixture.TestRegion;
-using static Sampan.Regions.Machine.Writes.WriteOperation;
+using static Sampan.Regions.Protocol.WriteOperation;
 
 namespace Sampan.Regions.Machine.Tests;
 

@@ -1,9 +1,8 @@
 using Sampan.Base;
 using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
-using Sampan.Regions.Machine.Format;
 using Sampan.Regions.Machine.Tests.Fixture;
-using Sampan.Regions.Machine.Writes;
+using Sampan.Regions.Protocol;
 using Sampan.Sessions;
 using Sampan.Testing.Regions;
 using static Sampan.Regions.Machine.Tests.Fixture.TestRegion;
@@ -147,7 +146,7 @@ public sealed class SnapshotTests
             var storage = region.Storage.Crash(new Prng(seed));
             var index = new RegionMachine(region.Id, storage, hasAllKeys: true).AppliedIndex;
             var key = new State.RegionKeys(region.Id).Key("n"u8);
-            var count = storage.TryRead(key, out var value) ? Text(State.StoredValue.Decode(value).Value) : "0";
+            var count = storage.TryRead(key, out var value) ? Text(StoredValue.Decode(value).Value) : "0";
             Assert.Equal(count, (index - 1).ToString(System.Globalization.CultureInfo.InvariantCulture));
             found.Add(index);
         }

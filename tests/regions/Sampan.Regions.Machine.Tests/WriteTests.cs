@@ -1,9 +1,9 @@
 using Sampan.Engine;
-using Sampan.Regions.Machine.Format;
 using Sampan.Regions.Machine.State;
 using Sampan.Regions.Machine.Tests.Fixture;
+using Sampan.Regions.Protocol;
 using static Sampan.Regions.Machine.Tests.Fixture.TestRegion;
-using static Sampan.Regions.Machine.Writes.WriteOperation;
+using static Sampan.Regions.Protocol.WriteOperation;
 
 namespace Sampan.Regions.Machine.Tests;
 

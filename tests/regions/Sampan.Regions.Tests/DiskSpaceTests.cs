@@ -1,6 +1,5 @@
 using Sampan.MultiRaft.Abstractions;
-using Sampan.Regions.Machine.Format;
-using Sampan.Regions.Machine.Writes;
+using Sampan.Regions.Protocol;
 using Sampan.Regions.Storage;
 
 namespace Sampan.Regions.Tests;

@@ -2,7 +2,7 @@ using Sampan.Base;
 using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Regions.Machine.Tests.Fixture;
-using Sampan.Regions.Machine.Writes;
+using Sampan.Regions.Protocol;
 using Sampan.Regions.Storage;
 using Sampan.Regions.Watches;
 using Sampan.Watches;

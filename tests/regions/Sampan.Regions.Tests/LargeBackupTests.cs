@@ -3,8 +3,7 @@ using Sampan.KeyValues.Tests.Fixture;
 using Sampan.Model;
 using Sampan.Regions.Backups;
 using Sampan.Regions.Machine.Backups;
-using Sampan.Regions.Machine.Format;
-using Sampan.Regions.Machine.Writes;
+using Sampan.Regions.Protocol;
 using Sampan.Routing;
 using Sampan.Testing;
 

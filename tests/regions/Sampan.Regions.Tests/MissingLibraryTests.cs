@@ -2,8 +2,7 @@ using System.Text.Json;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Placement;
 using Sampan.Placement.State;
-using Sampan.Regions.Machine.Format;
-using Sampan.Regions.Machine.Writes;
+using Sampan.Regions.Protocol;
 
 namespace Sampan.Regions.Tests;
 

@@ -3,8 +3,6 @@ using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Placement;
 using Sampan.Placement.State;
-using Sampan.Regions.Machine.Format;
-using Sampan.Regions.Machine.Moves;
 using Sampan.Routing;
 using static Sampan.Regions.Tests.Fixture.Decisions;
 

@@ -1,7 +1,6 @@
 using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
-using Sampan.Regions.Machine.Format;
-using Sampan.Regions.Machine.Writes;
+using Sampan.Regions.Protocol;
 using Sampan.Regions.Storage;
 
 namespace Sampan.Regions.Tests;

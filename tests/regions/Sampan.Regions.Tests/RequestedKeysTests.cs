@@ -1,10 +1,7 @@
 using Sampan.Base;
 using Sampan.Placement;
 using Sampan.Regions.Machine.Backups;
-using Sampan.Regions.Machine.Format;
-using Sampan.Regions.Machine.Ranges;
-using Sampan.Regions.Machine.Transactions;
-using Sampan.Regions.Machine.Writes;
+using Sampan.Regions.Protocol;
 
 namespace Sampan.Regions.Tests;
 
@@ -58,7 +55,7 @@ public sealed class RequestedKeysTests
         var steps = reads.Select(read => new TransactionStep(TransactionStepKind.Write, 0) { Operations = [read] });
 
         Assert.All(steps, step => AssertReads(TransactionStep.CommandOf(step.Encode().Span, step.Command), true));
-        AssertReads(RangeViews.EncodeScan(1, range, RegionQueryKind.Scan, 10), isCommand: false);
+        AssertReads(ViewFormat.EncodeScan(1, range, RegionQueryKind.Scan, 10), isCommand: false);
 
         static void AssertReads(ReadOnlyMemory<byte> request, bool isCommand)
         {

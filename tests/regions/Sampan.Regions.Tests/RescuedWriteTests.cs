@@ -3,10 +3,8 @@ using Sampan.KeyValues.Tests.Fixture;
 using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Placement;
-using Sampan.Regions.Machine.Format;
-using Sampan.Regions.Machine.Moves;
 using Sampan.Regions.Machine.Rescue;
-using Sampan.Regions.Machine.Transactions;
+using Sampan.Regions.Protocol;
 using Sampan.Regions.Transactions;
 
 namespace Sampan.Regions.Tests;

@@ -10,7 +10,7 @@ namespace Sampan.Streams;
 /// has no clock. One thread at a time.
 /// </summary>
 /// <remarks>
-/// Why commands that succeed take effect in the order of their calls (docs/internals/embedding.md):
+/// Why commands that succeed take effect in the order of their calls:
 /// 1. A first run begins with the oldest command that has not ended, and a leader appends a run whole.
 /// 2. Another run follows only when the term of the run before it is known, and only in that term. So each entry has
 /// all earlier commands before it in the log, unless they have ended.

@@ -1,6 +1,6 @@
 using Sampan.Composition;
 using Sampan.MultiRaft.Abstractions;
-using Sampan.Regions.Machine.Outbox;
+using Sampan.Regions.Protocol;
 
 namespace Sampan.Queue.Outbox;
 

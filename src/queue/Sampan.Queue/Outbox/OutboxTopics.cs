@@ -10,8 +10,8 @@ using Sampan.Queue.Kafka;
 using Sampan.Queue.Machine;
 using Sampan.Queue.Machine.Delays;
 using Sampan.Queue.Machine.Records;
-using Sampan.Regions.Machine.Outbox;
 using Sampan.Regions.Outbox;
+using Sampan.Regions.Protocol;
 
 namespace Sampan.Queue.Outbox;
 

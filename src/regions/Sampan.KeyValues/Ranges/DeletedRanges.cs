@@ -1,7 +1,6 @@
 using Sampan.Base;
 using Sampan.Placement.Rules;
-using Sampan.Regions.Machine.Format;
-using Sampan.Regions.Machine.Moves;
+using Sampan.Regions.Protocol;
 
 namespace Sampan.Ranges;
 

@@ -1,7 +1,5 @@
 using Sampan.Base;
-using Sampan.Regions.Machine.Format;
-using Sampan.Regions.Machine.Moves;
-using Sampan.Regions.Machine.State;
+using Sampan.Regions.Protocol;
 
 namespace Sampan.Ranges;
 

@@ -1,6 +1,4 @@
-using Sampan.Regions.Machine.Format;
-using Sampan.Regions.Machine.State;
-using Sampan.Regions.Machine.Writes;
+using Sampan.Regions.Protocol;
 
 namespace Sampan.Ranges;
 

@@ -1,7 +1,5 @@
 using Sampan.Base;
-using Sampan.Regions.Machine.Moves;
-using Sampan.Regions.Machine.State;
-using Sampan.Regions.Machine.Writes;
+using Sampan.Regions.Protocol;
 using Sampan.Routing;
 using Sampan.Transactions;
 

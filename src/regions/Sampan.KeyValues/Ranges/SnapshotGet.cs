@@ -1,9 +1,6 @@
 using Sampan.Base;
 using Sampan.MultiRaft.Abstractions;
-using Sampan.Regions.Machine.Format;
-using Sampan.Regions.Machine.Ranges;
-using Sampan.Regions.Machine.State;
-using Sampan.Regions.Machine.Writes;
+using Sampan.Regions.Protocol;
 using Sampan.Transactions;
 
 namespace Sampan.Ranges;
@@ -30,7 +27,7 @@ internal sealed class SnapshotGet(
         sorted.Sort(static (one, other) => one.Span.SequenceCompareTo(other.Span));
         var ends = Enumerable.Range(1, sorted.Count - 1)
             .OrderBy(position => sorted[position].Span.CommonPrefixLength(sorted[position - 1].Span))
-            .Take(RangeViews.RangesOfGetMax - 1)
+            .Take(ViewFormat.RangesOfGetMax - 1)
             .Append(sorted.Count)
             .Order()
             .ToList();

@@ -3,12 +3,7 @@ using Sampan.Base;
 using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Placement;
-using Sampan.Regions.Machine.Format;
-using Sampan.Regions.Machine.Moves;
-using Sampan.Regions.Machine.Ranges;
-using Sampan.Regions.Machine.State;
-using Sampan.Regions.Machine.Transactions;
-using Sampan.Regions.Machine.Writes;
+using Sampan.Regions.Protocol;
 using Sampan.Transactions;
 
 namespace Sampan.Ranges;
@@ -22,7 +17,7 @@ internal sealed class SnapshotScan(WriteCoordinator coordinator)
     // A get reads runs of sorted keys. Each run has one request at a time, and a member admits only so many.
     private const int RunKeys = 16, RunsAtOnce = 32;
 
-    private static readonly TimeSpan _renewalInterval = new(RangeViews.LifeTicks / 5);
+    private static readonly TimeSpan _renewalInterval = new(ViewFormat.LifeTicks / 5);
 
     private readonly UInt128 _id = coordinator.NextId();
 
@@ -178,14 +173,14 @@ internal sealed class SnapshotScan(WriteCoordinator coordinator)
     private async ValueTask<RegionResult> ReadPageAsync(
         GroupId region, KeyScan rest, int keysMax, CancellationToken cancellation)
     {
-        var query = RangeViews.EncodeScan(_id, rest.Range, rest.Kind, keysMax);
+        var query = ViewFormat.EncodeScan(_id, rest.Range, rest.Kind, keysMax);
         var page = await coordinator.Router.ClientOf(region)
             .ReadAsync(query, ReadConsistency.Linearizable, cancellation).ConfigureAwait(false);
         return page.Status == RegionStatus.Done ? page : throw new RaftException(
             RaftErrorCode.Unavailable,
             RequestOutcome.NotApplied,
             $"Region {RegionNumber.Of(region)} no longer has the snapshot: a replica has restarted or moved, the "
-            + $"region has had more than {RangeViews.SnapshotsMax} open snapshots, or the caller has taken no key for "
+            + $"region has had more than {ViewFormat.SnapshotsMax} open snapshots, or the caller has taken no key for "
             + "four minutes. Begin the scan again. If it need not show one point in "
             + "time, use ReadConsistency.PageByPage, or --page-by-page in the CLI.");
     }

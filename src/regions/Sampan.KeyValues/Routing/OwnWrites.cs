@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 using Sampan.Json;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.MultiRaft.Abstractions.Writes;
-using Sampan.Regions.Machine.Writes;
+using Sampan.Regions.Protocol;
 
 namespace Sampan.Routing;
 

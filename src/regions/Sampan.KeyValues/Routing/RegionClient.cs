@@ -2,10 +2,7 @@ using System.Diagnostics;
 using System.Runtime.CompilerServices;
 using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
-using Sampan.Regions.Machine.Format;
-using Sampan.Regions.Machine.State;
-using Sampan.Regions.Machine.Transactions;
-using Sampan.Regions.Machine.Writes;
+using Sampan.Regions.Protocol;
 using Sampan.Sessions;
 using Sampan.Watches;
 

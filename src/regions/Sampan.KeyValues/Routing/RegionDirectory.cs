@@ -6,7 +6,7 @@ using Sampan.Placement;
 using Sampan.Placement.Commands;
 using Sampan.Placement.Queries;
 using Sampan.Placement.Rules;
-using Sampan.Regions.Machine.Routing;
+using Sampan.Regions.Protocol;
 using Sampan.Sessions;
 
 namespace Sampan.Routing;

@@ -4,11 +4,7 @@ using Sampan.Base;
 using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Placement;
-using Sampan.Regions.Machine.Format;
-using Sampan.Regions.Machine.Moves;
-using Sampan.Regions.Machine.Routing;
-using Sampan.Regions.Machine.Transactions;
-using Sampan.Regions.Machine.Writes;
+using Sampan.Regions.Protocol;
 
 namespace Sampan.Routing;
 

@@ -1,6 +1,5 @@
 using Sampan.Base;
-using Sampan.Regions.Machine.Moves;
-using Sampan.Regions.Machine.Writes;
+using Sampan.Regions.Protocol;
 
 namespace Sampan.Routing;
 

@@ -1,6 +1,5 @@
 using Sampan.MultiRaft.Abstractions;
-using Sampan.Regions.Machine.Format;
-using Sampan.Regions.Machine.Transactions;
+using Sampan.Regions.Protocol;
 using Sampan.Routing;
 
 namespace Sampan.Transactions;

@@ -1,5 +1,5 @@
 using Sampan.Base;
-using Sampan.Regions.Machine.Writes;
+using Sampan.Regions.Protocol;
 
 namespace Sampan.Transactions;
 

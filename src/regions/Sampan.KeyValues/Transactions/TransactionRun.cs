@@ -2,7 +2,7 @@ using System.Globalization;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Placement;
 using Sampan.Ranges;
-using Sampan.Regions.Machine.Writes;
+using Sampan.Regions.Protocol;
 
 namespace Sampan.Transactions;
 

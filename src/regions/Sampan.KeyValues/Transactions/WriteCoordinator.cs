@@ -1,8 +1,7 @@
 using Sampan.Base;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Ranges;
-using Sampan.Regions.Machine.Format;
-using Sampan.Regions.Machine.Writes;
+using Sampan.Regions.Protocol;
 using Sampan.Routing;
 
 namespace Sampan.Transactions;

@@ -1,5 +1,4 @@
-using Sampan.Regions.Machine.Format;
-using Sampan.Regions.Machine.Writes;
+using Sampan.Regions.Protocol;
 
 namespace Sampan.Transactions;
 

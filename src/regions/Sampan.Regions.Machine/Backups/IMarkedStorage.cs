@@ -1,6 +1,5 @@
 using Sampan.Model;
-using Sampan.Regions.Machine.Format;
-using Sampan.Regions.Machine.Transactions;
+using Sampan.Regions.Protocol;
 
 namespace Sampan.Regions.Machine.Backups;
 

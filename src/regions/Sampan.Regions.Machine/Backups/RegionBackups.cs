@@ -1,10 +1,9 @@
 using Sampan.Base;
 using Sampan.Engine;
 using Sampan.Model;
-using Sampan.Regions.Machine.Format;
-using Sampan.Regions.Machine.Moves;
 using Sampan.Regions.Machine.State;
 using Sampan.Regions.Machine.Transactions;
+using Sampan.Regions.Protocol;
 using Sampan.Sessions;
 
 namespace Sampan.Regions.Machine.Backups;

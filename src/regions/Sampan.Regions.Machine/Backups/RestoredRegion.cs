@@ -1,8 +1,8 @@
 using Sampan.Base;
 using Sampan.MultiRaft.Abstractions;
-using Sampan.Regions.Machine.Format;
 using Sampan.Regions.Machine.Snapshots;
 using Sampan.Regions.Machine.State;
+using Sampan.Regions.Protocol;
 
 namespace Sampan.Regions.Machine.Backups;
 

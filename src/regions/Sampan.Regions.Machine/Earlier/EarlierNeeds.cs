@@ -1,6 +1,5 @@
 using Sampan.Regions.Machine.State;
-using Sampan.Regions.Machine.Transactions;
-using Sampan.Regions.Machine.Writes;
+using Sampan.Regions.Protocol;
 
 namespace Sampan.Regions.Machine.Earlier;
 

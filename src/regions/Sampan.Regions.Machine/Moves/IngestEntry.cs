@@ -2,9 +2,9 @@ using System.Buffers.Binary;
 using Sampan.Base;
 using Sampan.Engine;
 using Sampan.Model;
-using Sampan.Regions.Machine.Format;
 using Sampan.Regions.Machine.State;
 using Sampan.Regions.Machine.Transactions;
+using Sampan.Regions.Protocol;
 
 namespace Sampan.Regions.Machine.Moves;
 

@@ -1,4 +1,5 @@
 using Sampan.Base;
+using Sampan.Regions.Protocol;
 
 namespace Sampan.Regions.Machine.Moves;
 

@@ -1,11 +1,11 @@
 using Sampan.Base;
 using Sampan.Model;
 using Sampan.Regions.Machine.Backups;
-using Sampan.Regions.Machine.Format;
 using Sampan.Regions.Machine.Ranges;
 using Sampan.Regions.Machine.State;
 using Sampan.Regions.Machine.Transactions;
 using Sampan.Regions.Machine.Writes;
+using Sampan.Regions.Protocol;
 
 namespace Sampan.Regions.Machine.Moves;
 

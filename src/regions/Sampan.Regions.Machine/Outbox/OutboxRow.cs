@@ -1,7 +1,7 @@
 using System.Buffers.Binary;
 using Sampan.Base;
 using Sampan.Placement.Rules;
-using Sampan.Regions.Machine.Writes;
+using Sampan.Regions.Protocol;
 
 namespace Sampan.Regions.Machine.Outbox;
 

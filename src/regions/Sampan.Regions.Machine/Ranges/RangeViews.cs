@@ -1,10 +1,8 @@
 using Sampan.Base;
 using Sampan.Engine;
 using Sampan.Regions.Machine.Backups;
-using Sampan.Regions.Machine.Format;
-using Sampan.Regions.Machine.Moves;
 using Sampan.Regions.Machine.State;
-using Sampan.Sessions;
+using Sampan.Regions.Protocol;
 
 namespace Sampan.Regions.Machine.Ranges;
 
@@ -14,16 +12,7 @@ namespace Sampan.Regions.Machine.Ranges;
 /// </summary>
 internal sealed class RangeViews(RegionKeys keys, IRegionStorage storage)
 {
-    /// <summary>How long a view is kept without a renewal.</summary>
-    public const long LifeTicks = 5 * TimeSpan.TicksPerMinute;
-
-    /// <summary>How many ranges a get of single keys freezes at most.</summary>
-    public const int RangesOfGetMax = 16;
-
-    /// <summary>How many snapshots a region keeps. A get displaces no more of them than a scan does.</summary>
-    public const int SnapshotsMax = 1024;
-
-    private const int ViewsMax = RangesOfGetMax * SnapshotsMax;
+    private const int ViewsMax = ViewFormat.RangesOfGetMax * ViewFormat.SnapshotsMax;
 
     // In the order of their renewals.
     private readonly List<Frozen> _views = [];
@@ -34,31 +23,13 @@ internal sealed class RangeViews(RegionKeys keys, IRegionStorage storage)
     /// <summary>When the first view expires; 0 if there is none.</summary>
     public long EndTicks => _views.Count == 0 ? 0 : _views[0].EndTicks;
 
-    private bool IsOverfull => _counts.Count > SnapshotsMax || _views.Count > ViewsMax;
-
-    /// <summary>Encodes the query for a page of a view. Without the view, the answer is <c>NotHere</c>.</summary>
-    public static byte[] EncodeScan(UInt128 snapshot, in KeyRange range, RegionQueryKind kind, int keysMax)
-    {
-        var body = new ByteWriter();
-        body.UInt128(snapshot);
-        body.Range(range);
-        body.Byte((byte)kind);
-        body.Int32(keysMax);
-        return RequestFormat.EncodeQuery([RegionFormat.Version, (byte)RegionQueryKind.ScanView], body.Written);
-    }
-
-    /// <summary>Returns the keys of such a query; null if it has none.</summary>
-    public static KeyRange? RangeOf(ByteReader body)
-    {
-        body.UInt128();
-        return body.Range();
-    }
+    private bool IsOverfull => _counts.Count > ViewFormat.SnapshotsMax || _views.Count > ViewsMax;
 
     /// <summary>Freezes a range, in place of the views of earlier attempts. No key may have pending changes.</summary>
     public void Freeze(UInt128 snapshot, KeyRange range, long timeTicks)
     {
         Free(view => view.Snapshot == snapshot && view.Range.Overlaps(range));
-        _views.Add(new Frozen(snapshot, storage.Freeze(), range.Copy(), timeTicks, timeTicks + LifeTicks));
+        _views.Add(new Frozen(snapshot, storage.Freeze(), range.Copy(), timeTicks, timeTicks + ViewFormat.LifeTicks));
         _counts[snapshot] = _counts.GetValueOrDefault(snapshot) + 1;
     }
 
@@ -68,7 +39,7 @@ internal sealed class RangeViews(RegionKeys keys, IRegionStorage storage)
         foreach (var view in _views.FindAll(view => view.Snapshot == snapshot))
         {
             _views.RemoveAll(other => ReferenceEquals(other, view));
-            _views.Add(view with { EndTicks = timeTicks + LifeTicks });
+            _views.Add(view with { EndTicks = timeTicks + ViewFormat.LifeTicks });
         }
     }
 
@@ -85,7 +56,7 @@ internal sealed class RangeViews(RegionKeys keys, IRegionStorage storage)
         }
     }
 
-    /// <summary>Begins the answer to a query of <see cref="EncodeScan"/>.</summary>
+    /// <summary>Begins the answer to a query of <see cref="ViewFormat.EncodeScan"/>.</summary>
     public BackupPage Scan(ReadOnlyMemory<byte> body)
     {
         var reader = new ByteReader(body);

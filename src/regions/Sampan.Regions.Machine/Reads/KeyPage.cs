@@ -1,6 +1,6 @@
 using Sampan.Engine;
-using Sampan.Regions.Machine.Format;
 using Sampan.Regions.Machine.State;
+using Sampan.Regions.Protocol;
 
 namespace Sampan.Regions.Machine.Reads;
 

@@ -1,5 +1,6 @@
 using Sampan.Engine;
 using Sampan.Regions.Machine.State;
+using Sampan.Regions.Protocol;
 
 namespace Sampan.Regions.Machine.Reads;
 

@@ -3,11 +3,11 @@ using Sampan.Engine;
 using Sampan.Json;
 using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
-using Sampan.Regions.Machine.Format;
 using Sampan.Regions.Machine.Moves;
 using Sampan.Regions.Machine.State;
 using Sampan.Regions.Machine.Transactions;
 using Sampan.Regions.Machine.Writes;
+using Sampan.Regions.Protocol;
 using Sampan.Sessions;
 
 namespace Sampan.Regions.Machine.Reads;
@@ -128,7 +128,7 @@ internal sealed class RegionView : IDividedAnswer
             Status = RegionStatus.Done,
             Revision = Report.Revision,
             Region = Report,
-            Chunk = search.FindChunk(Report with { Range = left }, _keys, _view),
+            Chunk = new ChunkFinder(search, _keys, _view).Find(Report with { Range = left }),
         };
     }
 
@@ -138,7 +138,7 @@ internal sealed class RegionView : IDividedAnswer
         var copy = OpenMove.ReadFrom(ref body);
         var search = ChunkSearch.ReadFrom(ref body) with { MayEmptyRegion = true };
         return body.IsComplete && !copy.Chunk.IsEmpty
-            && search.FindChunk(Report with { Range = copy.Chunk }, _keys, _view) is { } chunk
+            && new ChunkFinder(search, _keys, _view).Find(Report with { Range = copy.Chunk }) is { } chunk
             ? IngestEntry.EncodeCopy(
                 copy with { Chunk = chunk }, _keys, _view, TimeTicks, Unfinished?.Within(chunk, search.Limit / 3))
             : [];

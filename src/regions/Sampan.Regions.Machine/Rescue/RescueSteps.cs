@@ -1,7 +1,6 @@
 using Sampan.Base;
 using Sampan.Model;
-using Sampan.Regions.Machine.Moves;
-using Sampan.Regions.Machine.Routing;
+using Sampan.Regions.Protocol;
 
 namespace Sampan.Regions.Machine.Rescue;
 

@@ -1,7 +1,6 @@
 using Sampan.Base;
 using Sampan.Engine;
 using Sampan.MultiRaft.Abstractions;
-using Sampan.Regions.Machine.Format;
 using Sampan.Regions.Machine.State;
 
 namespace Sampan.Regions.Machine.Snapshots;

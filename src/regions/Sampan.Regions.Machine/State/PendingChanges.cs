@@ -1,5 +1,6 @@
 using Sampan.Base;
 using Sampan.Engine;
+using Sampan.Regions.Protocol;
 
 namespace Sampan.Regions.Machine.State;
 

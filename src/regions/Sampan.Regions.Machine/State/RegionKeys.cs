@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using Sampan.Base;
 using Sampan.Model;
+using Sampan.Regions.Protocol;
 
 namespace Sampan.Regions.Machine.State;
 

@@ -1,8 +1,7 @@
 using Sampan.Base;
-using Sampan.Regions.Machine.Format;
 using Sampan.Regions.Machine.Ranges;
 using Sampan.Regions.Machine.State;
-using Sampan.Regions.Machine.Writes;
+using Sampan.Regions.Protocol;
 
 namespace Sampan.Regions.Machine.Transactions;
 

@@ -1,6 +1,6 @@
 using Sampan.Base;
-using Sampan.Regions.Machine.Format;
 using Sampan.Regions.Machine.State;
+using Sampan.Regions.Protocol;
 using Key = System.ReadOnlyMemory<byte>;
 
 namespace Sampan.Regions.Machine.Transactions;

@@ -1,5 +1,5 @@
 using Sampan.Base;
-using Sampan.Regions.Machine.Format;
+using Sampan.Regions.Protocol;
 
 namespace Sampan.Regions.Machine.Transactions;
 

@@ -1,4 +1,4 @@
-using Sampan.Regions.Machine.State;
+using Sampan.Regions.Protocol;
 
 namespace Sampan.Regions.Machine.Transactions;
 

@@ -1,9 +1,9 @@
 using Sampan.Base;
-using Sampan.Regions.Machine.Format;
 using Sampan.Regions.Machine.Outbox;
 using Sampan.Regions.Machine.Ranges;
 using Sampan.Regions.Machine.State;
 using Sampan.Regions.Machine.Writes;
+using Sampan.Regions.Protocol;
 
 namespace Sampan.Regions.Machine.Transactions;
 

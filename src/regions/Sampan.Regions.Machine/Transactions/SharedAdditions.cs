@@ -1,7 +1,7 @@
 using Sampan.Base;
 using Sampan.Regions.Machine.Earlier;
 using Sampan.Regions.Machine.State;
-using Sampan.Regions.Machine.Writes;
+using Sampan.Regions.Protocol;
 
 namespace Sampan.Regions.Machine.Transactions;
 

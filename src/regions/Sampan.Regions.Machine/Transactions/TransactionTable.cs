@@ -1,8 +1,8 @@
 using System.Runtime.InteropServices;
 using Sampan.Base;
 using Sampan.Engine;
-using Sampan.Regions.Machine.Format;
 using Sampan.Regions.Machine.State;
+using Sampan.Regions.Protocol;
 
 namespace Sampan.Regions.Machine.Transactions;
 

@@ -1,11 +1,11 @@
 using System.Runtime.InteropServices;
 using Sampan.Base;
 using Sampan.Model;
-using Sampan.Regions.Machine.Format;
 using Sampan.Regions.Machine.Outbox;
 using Sampan.Regions.Machine.Ranges;
 using Sampan.Regions.Machine.State;
 using Sampan.Regions.Machine.Transactions;
+using Sampan.Regions.Protocol;
 
 namespace Sampan.Regions.Machine.Writes;
 

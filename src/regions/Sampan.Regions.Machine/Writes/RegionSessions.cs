@@ -1,8 +1,8 @@
 using System.Buffers.Binary;
 using Sampan.Base;
 using Sampan.Json;
-using Sampan.Regions.Machine.Format;
 using Sampan.Regions.Machine.State;
+using Sampan.Regions.Protocol;
 using Sampan.Sessions;
 
 namespace Sampan.Regions.Machine.Writes;

@@ -2,8 +2,7 @@ using System.Collections.Concurrent;
 using Sampan.GroupAccess;
 using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
-using Sampan.Regions.Machine.Format;
-using Sampan.Regions.Machine.Writes;
+using Sampan.Regions.Protocol;
 
 namespace Sampan.Regions;
 

@@ -1,5 +1,5 @@
 using Sampan.MultiRaft.Abstractions;
-using Sampan.Regions.Machine.Format;
+using Sampan.Regions.Protocol;
 using Sampan.Sessions;
 using Sampan.Watches;
 

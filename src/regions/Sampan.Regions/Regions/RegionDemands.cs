@@ -1,7 +1,4 @@
-using Sampan.Regions.Machine.Format;
-using Sampan.Regions.Machine.State;
-using Sampan.Regions.Machine.Transactions;
-using Sampan.Regions.Machine.Writes;
+using Sampan.Regions.Protocol;
 using Sampan.Sessions;
 
 namespace Sampan.Regions;

@@ -8,7 +8,7 @@ using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Placement;
 using Sampan.Regions.Backups;
-using Sampan.Regions.Machine.Format;
+using Sampan.Regions.Protocol;
 using Sampan.Regions.Watches;
 using Sampan.Sessions;
 using Sampan.Watches;

@@ -2,10 +2,7 @@ using Sampan.Base;
 using Sampan.Model;
 using Sampan.Placement;
 using Sampan.Placement.Rules;
-using Sampan.Regions.Machine.Format;
-using Sampan.Regions.Machine.Ranges;
-using Sampan.Regions.Machine.Transactions;
-using Sampan.Regions.Machine.Writes;
+using Sampan.Regions.Protocol;
 using Sampan.Sessions;
 
 namespace Sampan.Regions;
@@ -65,7 +62,7 @@ internal readonly record struct RequestedKeys(KeyRange Keys, bool IsWrite)
                     ?.Select(key => new RequestedKeys(KeyRange.Of(key.Span), IsWrite: false)).ToArray(),
                 RegionQueryKind.Scan or RegionQueryKind.ScanBack or RegionQueryKind.ScanKeys or RegionQueryKind.Count =>
                     [new(RangeOf(body.Bytes(), body.Bytes()), IsWrite: false)],
-                RegionQueryKind.ScanView when RangeViews.RangeOf(body) is { } keys => [new(keys, IsWrite: false)],
+                RegionQueryKind.ScanView when ViewFormat.RangeOf(body) is { } keys => [new(keys, IsWrite: false)],
                 RegionQueryKind.Describe => [],
                 _ => null,
             };

@@ -6,8 +6,7 @@ using Sampan.Placement;
 using Sampan.Placement.Queries;
 using Sampan.Placement.Rules;
 using Sampan.Placement.State;
-using Sampan.Regions.Machine.Format;
-using Sampan.Regions.Machine.Moves;
+using Sampan.Regions.Protocol;
 using Sampan.Sessions;
 
 namespace Sampan.Regions;

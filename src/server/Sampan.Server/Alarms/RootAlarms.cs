@@ -1,12 +1,12 @@
 using Microsoft.Extensions.Logging;
 using Sampan.Composition;
-using Sampan.Discovery.Server.Registry;
 using Sampan.Etcd.Machine;
 using Sampan.Etcd.Machine.Watches;
 using Sampan.Persistence;
 using Sampan.Receivers;
 using Sampan.Sending;
 using Sampan.Server.Discovery;
+using Sampan.Server.Gateways.Registry;
 
 namespace Sampan.Server.Alarms;
 

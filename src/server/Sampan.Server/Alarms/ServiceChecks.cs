@@ -1,9 +1,9 @@
 using System.Text;
 using Sampan.Base;
-using Sampan.Discovery.Server.Registry;
 using Sampan.Etcd.Machine.Watches;
 using Sampan.Mvcc;
 using Sampan.Sending;
+using Sampan.Server.Gateways.Registry;
 
 namespace Sampan.Server.Alarms;
 

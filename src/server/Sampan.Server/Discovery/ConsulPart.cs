@@ -1,9 +1,9 @@
 using System.Net;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.Logging;
-using Sampan.Discovery.Server.Consul;
 using Sampan.Grpc;
 using Sampan.Server.Endpoints;
+using Sampan.Server.Gateways.Consul;
 using Sampan.Server.Options;
 using Sampan.Server.Parts;
 

@@ -1,10 +1,10 @@
 using System.Net.Sockets;
 using Microsoft.AspNetCore.Http;
-using Sampan.Discovery.Server;
-using Sampan.Discovery.Server.Dns;
-using Sampan.Discovery.Server.Registry;
 using Sampan.Etcd.Users;
 using Sampan.Server.Endpoints;
+using Sampan.Server.Gateways;
+using Sampan.Server.Gateways.Dns;
+using Sampan.Server.Gateways.Registry;
 using Sampan.Server.Options;
 using Sampan.Server.Parts;
 using Sampan.Server.Stores;

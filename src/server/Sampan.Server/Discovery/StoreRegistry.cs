@@ -3,11 +3,11 @@ using System.Text.Unicode;
 using System.Threading.Channels;
 using Sampan.Base;
 using Sampan.Composition;
-using Sampan.Discovery.Server.Registry;
 using Sampan.Etcd.Machine;
 using Sampan.Etcd.Machine.Watches;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Mvcc;
+using Sampan.Server.Gateways.Registry;
 
 namespace Sampan.Server.Discovery;
 

@@ -1,5 +1,5 @@
 using System.Net;
-using Sampan.Discovery.Server;
+using Sampan.Server.Gateways;
 
 namespace Sampan.Server.Options;
 

@@ -2,8 +2,8 @@ using System.Globalization;
 using System.Net;
 using System.Net.Sockets;
 using Sampan.Base;
-using Sampan.Discovery.Server;
 using Sampan.Queue.Catalog;
+using Sampan.Server.Gateways;
 
 namespace Sampan.Server.Options;
 

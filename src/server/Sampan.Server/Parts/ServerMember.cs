@@ -1,6 +1,5 @@
 using Sampan.Base;
 using Sampan.Composition;
-using Sampan.Discovery.Server;
 using Sampan.Etcd.Machine;
 using Sampan.Etcd.Machine.Watches;
 using Sampan.Grpc;
@@ -10,6 +9,7 @@ using Sampan.MultiRaft.Abstractions;
 using Sampan.Server.Alarms;
 using Sampan.Server.Damage;
 using Sampan.Server.Discovery;
+using Sampan.Server.Gateways;
 using Sampan.Server.Health;
 using Sampan.Server.KeyValues;
 using Sampan.Server.Members;

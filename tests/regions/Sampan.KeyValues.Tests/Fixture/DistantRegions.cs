@@ -2,7 +2,7 @@ using Sampan.Base;
 using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Placement.Rules;
-using Sampan.Regions.Machine.Routing;
+using Sampan.Regions.Protocol;
 using Sampan.Regions.Transactions;
 using Sampan.Routing;
 using Sampan.Sessions;

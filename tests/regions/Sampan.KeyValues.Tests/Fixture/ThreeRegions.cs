@@ -1,5 +1,5 @@
 using Sampan.MultiRaft.Abstractions;
-using Sampan.Regions.Machine.Transactions;
+using Sampan.Regions.Protocol;
 using Sampan.Regions.Transactions;
 using Sampan.Routing;
 using Sampan.Testing;

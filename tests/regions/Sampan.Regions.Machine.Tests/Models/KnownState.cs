@@ -1,5 +1,4 @@
-using Sampan.Regions.Machine.Format;
-using Sampan.Regions.Machine.Moves;
+using Sampan.Regions.Protocol;
 
 namespace Sampan.Regions.Machine.Tests.Models;
 

@@ -1,10 +1,9 @@
 using Sampan.Base;
 using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
-using Sampan.Regions.Machine.Format;
-using Sampan.Regions.Machine.Moves;
 using Sampan.Regions.Machine.State;
 using Sampan.Regions.Machine.Tests.Fixture;
+using Sampan.Regions.Protocol;
 using Sampan.Sessions;
 using Sampan.Testing.Regions;
 

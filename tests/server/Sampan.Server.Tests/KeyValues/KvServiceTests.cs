@@ -126,7 +126,7 @@ public sealed class KvServiceTests : IDisposable
     {
         await using var store = await new TestStore(TestStore.OptionsOf(1, _folder)[0]).StartAsync();
         await store.PutAsync("ready", "yes");
-        var proto = Path.Combine(RepositoryRoot.Path, "src/rpc/Sampan.Wire/protos/sampan/v1/kv.proto");
+        var proto = Path.Combine(RepositoryRoot.Path, "src/rpc/Sampan.Protocol/wire/sampan/v1/kv.proto");
         const string Expected =
             """
             write true

@@ -1,5 +1,5 @@
 using System.Text;
-using Sampan.Discovery.Server.Registry;
+using Sampan.Server.Gateways.Registry;
 
 namespace Sampan.Server.Tests.Stores;
 

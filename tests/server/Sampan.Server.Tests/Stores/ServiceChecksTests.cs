@@ -1,8 +1,8 @@
 using System.Text;
 using Microsoft.Extensions.Logging.Abstractions;
-using Sampan.Discovery.Server.Registry;
 using Sampan.Mvcc;
 using Sampan.Server.Alarms;
+using Sampan.Server.Gateways.Registry;
 using Sampan.Testing;
 
 namespace Sampan.Server.Tests.Stores;

@@ -8,6 +8,7 @@ using Sampan.Placement.State;
 using Sampan.Placement.Steps;
 using Sampan.Regions.Machine.Moves;
 using Sampan.Regions.Machine.State;
+using Sampan.Regions.Protocol;
 using Sampan.Regions.Storage;
 
 namespace Sampan.Regions.Agents;

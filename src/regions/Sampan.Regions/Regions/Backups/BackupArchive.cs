@@ -6,7 +6,7 @@ using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Placement;
 using Sampan.Placement.Rules;
-using Sampan.Regions.Machine.Format;
+using Sampan.Regions.Protocol;
 
 namespace Sampan.Regions.Backups;
 

@@ -9,7 +9,7 @@ using Sampan.Placement;
 using Sampan.Placement.Queries;
 using Sampan.Placement.Rules;
 using Sampan.Regions.Machine.Backups;
-using Sampan.Regions.Machine.Format;
+using Sampan.Regions.Protocol;
 using Sampan.Routing;
 using Sampan.Sessions;
 

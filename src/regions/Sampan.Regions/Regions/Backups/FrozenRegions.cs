@@ -3,8 +3,7 @@ using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Placement;
 using Sampan.Regions.Machine.Backups;
-using Sampan.Regions.Machine.Format;
-using Sampan.Regions.Machine.Moves;
+using Sampan.Regions.Protocol;
 using Sampan.Regions.Transactions;
 using Sampan.Routing;
 

@@ -6,7 +6,7 @@ using Sampan.Placement;
 using Sampan.Placement.Rules;
 using Sampan.Placement.Schedulers;
 using Sampan.Regions.Machine.Backups;
-using Sampan.Regions.Machine.Format;
+using Sampan.Regions.Protocol;
 using Sampan.Storage.Recovery;
 
 namespace Sampan.Regions.Backups;

@@ -1,4 +1,4 @@
-using Sampan.Regions.Machine.Moves;
+using Sampan.Regions.Protocol;
 
 namespace Sampan.Regions.Moves;
 

@@ -1,7 +1,7 @@
 using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
-using Sampan.Regions.Machine.Format;
 using Sampan.Regions.Machine.Moves;
+using Sampan.Regions.Protocol;
 using Sampan.Routing;
 
 namespace Sampan.Regions.Moves;

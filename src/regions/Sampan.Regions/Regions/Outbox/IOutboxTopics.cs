@@ -1,4 +1,4 @@
-using Sampan.Regions.Machine.Outbox;
+using Sampan.Regions.Protocol;
 
 namespace Sampan.Regions.Outbox;
 

@@ -2,10 +2,8 @@ using Sampan.Base;
 using Sampan.Composition;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Placement.Rules;
-using Sampan.Regions.Machine.Moves;
 using Sampan.Regions.Machine.Outbox;
-using Sampan.Regions.Machine.State;
-using Sampan.Regions.Machine.Writes;
+using Sampan.Regions.Protocol;
 using Sampan.Routing;
 
 namespace Sampan.Regions.Outbox;

@@ -1,11 +1,8 @@
 using Sampan.Base;
 using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
-using Sampan.Regions.Machine.Format;
-using Sampan.Regions.Machine.Moves;
 using Sampan.Regions.Machine.State;
-using Sampan.Regions.Machine.Transactions;
-using Sampan.Regions.Machine.Writes;
+using Sampan.Regions.Protocol;
 using Sampan.Regions.Transactions;
 using Sampan.Routing;
 

@@ -1,8 +1,7 @@
 using Sampan.Base;
 using Sampan.Model;
-using Sampan.Regions.Machine.Format;
-using Sampan.Regions.Machine.Moves;
 using Sampan.Regions.Machine.State;
+using Sampan.Regions.Protocol;
 
 namespace Sampan.Regions.Recovery;
 

@@ -7,8 +7,7 @@ using Sampan.Placement;
 using Sampan.Placement.Rules;
 using Sampan.Regions.Backups;
 using Sampan.Regions.Machine.Backups;
-using Sampan.Regions.Machine.Moves;
-using Sampan.Regions.Machine.State;
+using Sampan.Regions.Protocol;
 
 namespace Sampan.Regions.Recovery;
 

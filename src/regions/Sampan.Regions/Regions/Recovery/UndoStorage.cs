@@ -4,10 +4,8 @@ using Sampan.Base;
 using Sampan.Engine;
 using Sampan.Model;
 using Sampan.Regions.Machine.Backups;
-using Sampan.Regions.Machine.Format;
-using Sampan.Regions.Machine.Moves;
 using Sampan.Regions.Machine.State;
-using Sampan.Regions.Machine.Transactions;
+using Sampan.Regions.Protocol;
 
 namespace Sampan.Regions.Recovery;
 

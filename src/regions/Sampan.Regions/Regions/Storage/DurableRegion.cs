@@ -1,6 +1,6 @@
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Regions.Machine;
-using Sampan.Regions.Machine.Format;
+using Sampan.Regions.Protocol;
 using Sampan.Regions.Watches;
 
 namespace Sampan.Regions.Storage;

@@ -1,7 +1,7 @@
 using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Regions.Machine;
-using Sampan.Regions.Machine.Transactions;
+using Sampan.Regions.Protocol;
 using Sampan.Routing;
 using Sampan.Transactions;
 

@@ -1,8 +1,7 @@
 using Sampan.Base;
 using Sampan.MultiRaft.Abstractions;
-using Sampan.Regions.Machine.Format;
-using Sampan.Regions.Machine.Moves;
 using Sampan.Regions.Machine.Transactions;
+using Sampan.Regions.Protocol;
 using Sampan.Routing;
 using Sampan.Sessions;
 

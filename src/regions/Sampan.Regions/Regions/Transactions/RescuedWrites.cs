@@ -1,10 +1,8 @@
 using Sampan.Placement;
 using Sampan.Placement.Commands;
-using Sampan.Regions.Machine.Format;
 using Sampan.Regions.Machine.Moves;
 using Sampan.Regions.Machine.Rescue;
-using Sampan.Regions.Machine.State;
-using Sampan.Regions.Machine.Transactions;
+using Sampan.Regions.Protocol;
 
 namespace Sampan.Regions.Transactions;
 

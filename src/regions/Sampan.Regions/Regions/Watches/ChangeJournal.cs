@@ -1,5 +1,5 @@
 using Sampan.Base;
-using Sampan.Regions.Machine.Moves;
+using Sampan.Regions.Protocol;
 using Sampan.Watches;
 
 namespace Sampan.Regions.Watches;

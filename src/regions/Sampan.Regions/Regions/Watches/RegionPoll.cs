@@ -1,8 +1,7 @@
 using Sampan.Base;
 using Sampan.Composition;
 using Sampan.Model;
-using Sampan.Regions.Machine.Format;
-using Sampan.Regions.Machine.Moves;
+using Sampan.Regions.Protocol;
 using Sampan.Regions.Storage;
 using Sampan.Watches;
 

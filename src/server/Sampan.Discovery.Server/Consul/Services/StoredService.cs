@@ -1,6 +1,0 @@
-namespace Sampan.Discovery.Server.Consul.Services;
-
-/// <summary>A service with its key.</summary>
-/// <param name="Key">The key with the ID of the service.</param>
-/// <param name="Service">The service.</param>
-internal sealed record StoredService(EtcdKeyValue Key, ConsulService Service);
