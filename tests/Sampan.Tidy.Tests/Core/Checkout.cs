@@ -8,20 +8,20 @@ internal static class Checkout
     /// <summary>Paths of all files, relative to the root.</summary>
     public static IReadOnlyList<string> Paths { get; } = FileWalk.Files(RepositoryRoot.Path);
 
-    /// <summary>All C# files to which the rules apply.</summary>
-    public static IReadOnlyList<SourceFile> Files { get; } =
-    [
-        .. Paths
-            .Where(path => path.EndsWith(".cs", StringComparison.Ordinal) && !SourceFile.IsExempt(path))
-            .Select(path => new SourceFile(path, Read(path))),
-    ];
-
     /// <summary>All project files.</summary>
     public static List<ProjectFile> Projects { get; } =
     [
         .. Paths
             .Where(path => path.EndsWith(".csproj", StringComparison.Ordinal))
             .Select(path => new ProjectFile(path, Read(path))),
+    ];
+
+    /// <summary>All C# files to which the rules apply.</summary>
+    public static IReadOnlyList<SourceFile> Files { get; } =
+    [
+        .. Paths
+            .Where(path => path.EndsWith(".cs", StringComparison.Ordinal) && !SourceFile.IsExempt(path))
+            .Select(path => new SourceFile(path, Read(path))),
     ];
 
     /// <summary>The text of one file.</summary>

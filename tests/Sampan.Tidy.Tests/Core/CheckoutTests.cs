@@ -1,20 +1,12 @@
 using Sampan.Tidy.Tests.Rules;
-using Sampan.Tidy.Tests.Words;
 
 namespace Sampan.Tidy.Tests.Core;
 
 public sealed class CheckoutTests
 {
-    // Files with sentences; those of C# are checked by the same rule over their syntax.
-    private static readonly string[] _documentTypes =
-        [".md", ".txt", ".awk", ".csproj", ".props", ".targets", ".html", ".proto", ".editorconfig", ".yml", ".sh", ""];
+    private static readonly IReadOnlyList<Finding> _findings = TidyRun.Over(Checkout.Files, AllRules.Create());
 
-    private static readonly WordScope _scope = new(Environment.GetEnvironmentVariable(WordScope.Variable));
-
-    private static readonly IReadOnlyList<Finding> _findings = FindAll();
-
-    private static readonly Exceptions _exceptions =
-        new(Checkout.ReadLines("eng/style/allow.txt"), Checkout.ReadLines("eng/style/ratchet.txt"));
+    private static readonly Exceptions _exceptions = new(Checkout.ReadLines("eng/style/allow.txt"));
 
     /// <summary>One case per rule, so that a failure names the rule.</summary>
     public static TheoryData<string> RuleIds() => new(AllRules.Create().Select(rule => rule.Id));
@@ -35,18 +27,11 @@ public sealed class CheckoutTests
     {
         Assert.Contains("Sampan.slnx", Checkout.Paths, StringComparer.Ordinal);
         Assert.Contains(
-            Checkout.Files, file => file.Path == "src/engine/Sampan.Base/Prng.cs" && file.SourceProject == "Base");
-        Assert.Contains(Checkout.Projects, project => project.SourceProject == "Raft");
+            Checkout.Files,
+            file => file.Path == "src/engine/Sampan.Base/Prng.cs" && file.Project?.Kind == ProjectKind.Pure);
+        Assert.Contains(
+            Checkout.Files,
+            file => file.ProjectName == "Sampan.Simulation.Workloads" && file.Project?.Kind == ProjectKind.Worker);
         Assert.DoesNotContain(Checkout.Paths, path => path.Contains("/obj/", StringComparison.Ordinal));
-    }
-
-    private static IReadOnlyList<Finding> FindAll()
-    {
-        var rules = AllRules.Create();
-        var words = rules.OfType<CoinedWords>().Single();
-        var documents = Checkout.Paths
-            .Where(path => _documentTypes.Contains(Path.GetExtension(path), StringComparer.Ordinal))
-            .SelectMany(path => words.InDocument(path, Checkout.Read(path)));
-        return [.. TidyRun.Over(Checkout.Files, rules).Concat(documents).Where(_scope.Includes)];
     }
 }

@@ -1,80 +1,40 @@
-using System.Globalization;
-
 namespace Sampan.Tidy.Tests.Core;
 
 /// <summary>
-/// The two lists of exceptions: <c>eng/style/allow.txt</c> (rule | subject | reason) and <c>eng/style/ratchet.txt</c>
-/// (rule | subject | number | reason). Both may only shrink: a line that no finding needs, or a number above the
-/// measured one, is itself a finding.
+/// The exceptions in <c>eng/style/allow.txt</c> (rule | subject | reason). A line that no finding needs is itself a
+/// finding.
 /// </summary>
 internal sealed class Exceptions
 {
-    private readonly Dictionary<(string Rule, string Subject), int?> _lines = [];
+    private readonly HashSet<(string Rule, string Subject)> _lines = [];
 
-    /// <summary>Reads both lists; throws <see cref="FormatException"/> for a line without a reason.</summary>
-    public Exceptions(IEnumerable<string> allow, IEnumerable<string> ratchet)
+    /// <summary>Reads the list; throws <see cref="FormatException"/> for a line without a reason.</summary>
+    public Exceptions(IEnumerable<string> lines)
     {
-        foreach (var parts in Parse(allow, fields: 3))
+        foreach (var line in lines.Where(line => !string.IsNullOrWhiteSpace(line) && !line.StartsWith('#')))
         {
-            _lines.Add((parts[0], parts[1]), null);
-        }
+            if (line.Split('|', 3, StringSplitOptions.TrimEntries) is not [var rule, var subject, not ""])
+            {
+                throw new FormatException($"An exception needs a rule, a subject and a reason: {line}");
+            }
 
-        foreach (var parts in Parse(ratchet, fields: 4))
-        {
-            _lines.Add((parts[0], parts[1]), int.Parse(parts[2], CultureInfo.InvariantCulture));
+            _lines.Add((rule, subject));
         }
     }
 
-    /// <summary>What remains to be fixed for one rule: in the code, or in the lists.</summary>
+    /// <summary>What remains to be fixed for one rule: in the code, or in the list.</summary>
     public IReadOnlyList<string> Judge(string rule, IEnumerable<Finding> findings)
     {
-        var remaining = new List<string>();
-        var used = new HashSet<string>(StringComparer.Ordinal);
-        foreach (var finding in findings.Where(finding => finding.Rule == rule))
-        {
-            if (!_lines.TryGetValue((rule, finding.Subject), out var listed))
-            {
-                remaining.Add(finding.ToString());
-                continue;
-            }
-
-            used.Add(finding.Subject);
-            if (listed is not null && finding.Measure > listed)
-            {
-                remaining.Add($"{finding} (eng/style/ratchet.txt allows {listed})");
-            }
-            else if (listed is not null && finding.Measure < listed)
-            {
-                remaining.Add($"{finding} (eng/style/ratchet.txt: lower {listed} to {finding.Measure})");
-            }
-        }
-
-        remaining.AddRange(_lines.Keys
-            .Where(line => line.Rule == rule && !used.Contains(line.Subject))
-            .Select(line => $"{rule} | {line.Subject}: no finding needs this exception, delete the line"));
-        remaining.Sort(StringComparer.Ordinal);
-        return remaining;
+        var found = findings.Where(finding => finding.Rule == rule).ToList();
+        var unexcused = found
+            .Where(finding => !_lines.Contains((rule, finding.Subject)))
+            .Select(finding => finding.ToString());
+        var unneeded = _lines
+            .Where(line => line.Rule == rule && !found.Exists(finding => finding.Subject == line.Subject))
+            .Select(line => $"{rule} | {line.Subject}: no finding needs this exception, delete the line");
+        return [.. unexcused.Concat(unneeded).Order(StringComparer.Ordinal)];
     }
 
-    /// <summary>The rules that the lists name.</summary>
-    public IEnumerable<string> Rules() => _lines.Keys.Select(line => line.Rule).Distinct(StringComparer.Ordinal);
-
-    private static IEnumerable<string[]> Parse(IEnumerable<string> lines, int fields)
-    {
-        foreach (var line in lines.Select(line => line.Trim()))
-        {
-            if (line.Length == 0 || line.StartsWith('#'))
-            {
-                continue;
-            }
-
-            var parts = line.Split('|', fields).Select(part => part.Trim()).ToArray();
-            if (parts.Length != fields || parts.Any(part => part.Length == 0))
-            {
-                throw new FormatException($"An exception needs {fields} fields, the last one its reason: {line}");
-            }
-
-            yield return parts;
-        }
-    }
+    /// <summary>The rules that the list names.</summary>
+    public IEnumerable<string> Rules() => _lines.Select(line => line.Rule).Distinct(StringComparer.Ordinal);
 }

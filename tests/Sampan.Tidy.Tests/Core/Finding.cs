@@ -6,8 +6,7 @@ namespace Sampan.Tidy.Tests.Core;
 /// <param name="Line">One-based; 0 if the whole file is meant.</param>
 /// <param name="Symbol">The type or member, which outlives edits of the file; empty if the whole file is meant.</param>
 /// <param name="Text">What is wrong and what to do instead.</param>
-/// <param name="Measure">The measured number of a size rule, else null.</param>
-internal sealed record Finding(string Rule, string Path, int Line, string Symbol, string Text, int? Measure)
+internal sealed record Finding(string Rule, string Path, int Line, string Symbol, string Text)
 {
     /// <summary>What a line in an exception list names.</summary>
     public string Subject => Symbol.Length == 0 ? Path : $"{Path}#{Symbol}";

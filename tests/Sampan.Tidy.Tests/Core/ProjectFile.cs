@@ -13,6 +13,8 @@ internal sealed class ProjectFile
         Path = path;
         Name = System.IO.Path.GetFileNameWithoutExtension(path);
         _document = XDocument.Parse(text);
+        Kind = Property("SampanProjectKind") is { } kind ? Enum.Parse<ProjectKind>(kind, ignoreCase: true) : null;
+        RootNamespace = Property("RootNamespace") ?? Name;
     }
 
     /// <summary>Relative to the root, with slashes.</summary>
@@ -21,11 +23,14 @@ internal sealed class ProjectFile
     /// <summary>The project's name.</summary>
     public string Name { get; }
 
-    /// <summary>The name without <c>Sampan.</c> if the project is in <c>src</c>, else null.</summary>
-    public string? SourceProject =>
-        Path.StartsWith("src/", StringComparison.Ordinal) && Name.StartsWith("Sampan.", StringComparison.Ordinal)
-            ? Name["Sampan.".Length..]
-            : null;
+    /// <summary>Whether the project is in <c>src</c>.</summary>
+    public bool IsShipped => Path.StartsWith("src/", StringComparison.Ordinal);
+
+    /// <summary>The kind, which every project of <c>src</c> has, or null.</summary>
+    public ProjectKind? Kind { get; }
+
+    /// <summary>The namespace of the files at the top of the project.</summary>
+    public string RootNamespace { get; }
 
     /// <summary>Names of the projects it references.</summary>
     public IEnumerable<string> ProjectReferences =>
@@ -43,9 +48,6 @@ internal sealed class ProjectFile
 
     /// <summary>Packages it references.</summary>
     public IEnumerable<string> PackageReferences => Includes("PackageReference");
-
-    /// <summary>Packages whose version it fixes.</summary>
-    public IEnumerable<string> PackageVersions => Includes("PackageVersion");
 
     /// <summary>Shared frameworks it references.</summary>
     public IEnumerable<string> FrameworkReferences => Includes("FrameworkReference");

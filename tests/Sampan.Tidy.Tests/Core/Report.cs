@@ -12,15 +12,15 @@ internal sealed class Report
     public IReadOnlyList<Finding> Findings => _findings;
 
     /// <summary>Reports a node; its symbol is the member or type around it.</summary>
-    public void Add(Rule rule, SourceFile file, SyntaxNodeOrToken at, string text, int? measure = null)
+    public void Add(Rule rule, SourceFile file, SyntaxNodeOrToken at, string text)
     {
         var node = at.AsNode() ?? at.Parent;
-        Add(rule.Id, file.Path, SourceFile.LineOf(at), node is null ? string.Empty : SymbolOf(node), text, measure);
+        Add(rule.Id, file.Path, SourceFile.LineOf(at), node is null ? string.Empty : SymbolOf(node), text);
     }
 
     /// <summary>Reports a place that is not a node.</summary>
-    public void Add(string rule, string path, int line, string symbol, string text, int? measure = null) =>
-        _findings.Add(new Finding(rule, path, line, symbol, text, measure));
+    public void Add(string rule, string path, int line, string symbol, string text) =>
+        _findings.Add(new Finding(rule, path, line, symbol, text));
 
     /// <summary>
     /// The name of a declaration with the types around it, or of the nearest declaration around a node.

@@ -24,8 +24,8 @@ internal sealed class SourceFile
         var at = Math.Max(1, named);
         ProjectName = segments.Length > at + 1 ? segments[at] : string.Empty;
         Folder = segments.Length > at + 2 ? string.Join('.', segments[(at + 1)..^1]) : string.Empty;
-        SourceProject = Area == "src" && ProjectName.StartsWith(Prefix, StringComparison.Ordinal)
-            ? ProjectName[Prefix.Length..]
+        Project = Area is "src" or "tests"
+            ? Checkout.Projects.Find(project => project.Name == ProjectName && project.Kind is not null)
             : null;
         Stem = System.IO.Path.GetFileNameWithoutExtension(path);
     }
@@ -42,8 +42,10 @@ internal sealed class SourceFile
     /// <summary>Folders below the project, joined by dots; empty at the top.</summary>
     public string Folder { get; }
 
-    /// <summary>The name without <c>Sampan.</c> if the project is in <c>src</c>, else null.</summary>
-    public string? SourceProject { get; }
+    /// <summary>
+    /// The project, if it is in <c>src</c> or has the simulator's workloads. Some rules apply only to these projects.
+    /// </summary>
+    public ProjectFile? Project { get; }
 
     /// <summary>The file's name without <c>.cs</c>.</summary>
     public string Stem { get; }
@@ -64,13 +66,6 @@ internal sealed class SourceFile
     /// <summary>The one-based line on which a node or token begins.</summary>
     public static int LineOf(SyntaxNodeOrToken at) =>
         at.SyntaxTree!.GetLineSpan(at.Span).StartLinePosition.Line + 1;
-
-    /// <summary>How many lines a node covers, documentation and comments above it not counted.</summary>
-    public static int LineCount(SyntaxNode node)
-    {
-        var span = node.SyntaxTree.GetLineSpan(node.Span);
-        return span.EndLinePosition.Line - span.StartLinePosition.Line + 1;
-    }
 
     /// <summary>
     /// Whether there is a comment at the end of the one-based <paramref name="line"/> or on the line above.

@@ -58,7 +58,7 @@ public sealed class DocRulesTests
     [Fact]
     public void Every_project_has_a_readme_of_at_most_one_page()
     {
-        foreach (var project in Checkout.Projects.Where(project => project.SourceProject is not null))
+        foreach (var project in Checkout.Projects.Where(project => project.IsShipped))
         {
             var lines = Checkout.ReadLines($"{Path.GetDirectoryName(project.Path)}/README.md");
             Assert.True(lines.Count is > 0 and <= 60, $"{project.Name}/README.md has {lines.Count} lines");

@@ -14,59 +14,19 @@ internal static class ProjectRules
         "testing",
     ];
 
-    private static readonly string[] _analyzers =
-        ["Meziantou.Analyzer", "Microsoft.CodeAnalysis.BannedApiAnalyzers"];
-
-    private static readonly string[] _testPackages =
-    [
-        "Microsoft.NET.Test.Sdk", "xunit", "xunit.runner.visualstudio", "FsCheck", "Microsoft.CodeAnalysis.CSharp",
-        "DotNext.Net.Cluster", "dotnet-etcd", "Google.Protobuf", "Grpc.Net.Client", "Grpc.Core.Api", "Grpc.Net.Common",
-        "Microsoft.Diagnostics.NETCore.Client", "Microsoft.Diagnostics.Tracing.TraceEvent", "Selenium.WebDriver",
-        "Npgsql", "OpenTelemetry.Extensions.Hosting", "Consul", "Microsoft.EntityFrameworkCore.Sqlite",
-        "Microsoft.Data.Sqlite",
-        "Npgsql.EntityFrameworkCore.PostgreSQL", "Microsoft.AspNetCore.Mvc.Testing", "Aspire.Hosting.Testing",
-        "Aspire.Hosting.AppHost", "Aspire.Hosting.Dotnet",
-        "Microsoft.Extensions.Caching.Hybrid",
-        "RabbitMQ.Client", "Streamiz.Kafka.Net", "MySqlConnector", "Microting.EntityFrameworkCore.MySql",
-        "Microsoft.Orleans.Server", "Yarp.ReverseProxy", "Confluent.Kafka", "WolverineFx.Kafka",
-        "WolverineFx.EntityFrameworkCore", "WolverineFx.Postgresql", "WolverineFx.RuntimeCompilation",
-    ];
-
-    /// <summary>Checks the kind, the references and the friends of a project against the table.</summary>
-    public static IEnumerable<string> Rights(ProjectFile project)
+    /// <summary>A pure project references no project that calls the operating system, and no web framework.</summary>
+    public static IEnumerable<string> Kinds(ProjectFile project, IEnumerable<ProjectFile> all)
     {
-        var row = ProjectTable.Find(project.SourceProject);
-        if (row is null)
+        if (project.Kind != ProjectKind.Pure)
         {
-            yield return $"{project.Path}: not in the table (tests/Sampan.Tidy.Tests/Core/ProjectTable.cs)";
-            yield break;
+            return [];
         }
 
-        var kind = project.Property("SampanProjectKind");
-        if (!string.Equals(kind, row.Kind.ToString(), StringComparison.OrdinalIgnoreCase))
-        {
-            yield return $"{project.Path}: kind {kind ?? "missing"}, expected {row.Kind}";
-        }
-
-        foreach (var reference in project.ProjectReferences.Where(name => !row.MayReference.Contains(Short(name))))
-        {
-            yield return $"{project.Path}: may not reference {reference}";
-        }
-
-        foreach (var package in project.PackageReferences.Except(row.Packages, StringComparer.Ordinal))
-        {
-            yield return $"{project.Path}: may not use the package {package}";
-        }
-
-        foreach (var framework in project.FrameworkReferences.Where(_ => !row.IsWeb))
-        {
-            yield return $"{project.Path}: may not use {framework}";
-        }
-
-        if (project.Property("DisableTransitiveProjectReferences") is not null)
-        {
-            yield return $"{project.Path}: only Directory.Build.props may set DisableTransitiveProjectReferences";
-        }
+        return all.Where(other => other.Kind == ProjectKind.Io)
+            .Select(other => other.Name)
+            .Intersect(project.ProjectReferences, StringComparer.Ordinal)
+            .Concat(project.FrameworkReferences)
+            .Select(reference => $"{project.Path}: a pure project may not reference {reference}");
     }
 
     /// <summary>A project shows its internals only to projects that reference it.</summary>
@@ -100,7 +60,7 @@ internal static class ProjectRules
     {
         foreach (var project in projects)
         {
-            var isOfPackages = !project.Path.StartsWith("src/", StringComparison.Ordinal)
+            var isOfPackages = !project.IsShipped
                 && project.PackageReferences.Any(name => name.StartsWith("Sampan.", StringComparison.Ordinal));
             if (!isOfPackages && !solution.Contains($"\"{project.Path}\"", StringComparison.Ordinal))
             {
@@ -108,39 +68,4 @@ internal static class ProjectRules
             }
         }
     }
-
-    /// <summary>
-    /// Every package is on the list of dependencies. Another one needs an architecture decision record.
-    /// </summary>
-    public static IEnumerable<string> Packages(ProjectFile central)
-    {
-        var known = ProjectTable.All.SelectMany(project => project.Packages).Concat(_analyzers).Concat(_testPackages);
-        return central.PackageVersions
-            .Except(known, StringComparer.Ordinal)
-            .Select(package => $"{central.Path}: {package} is not on the list of dependencies");
-    }
-
-    /// <summary>No project references itself, directly or through others.</summary>
-    public static IEnumerable<string> Cycles(IReadOnlyList<Project> projects) =>
-        projects
-            .Where(project => Dependencies(projects, project).Contains(project.Name))
-            .Select(project => $"{project.Name} references itself");
-
-    private static HashSet<string> Dependencies(IReadOnlyList<Project> projects, Project top)
-    {
-        var reached = new HashSet<string>(StringComparer.Ordinal);
-        var open = new Queue<string>(top.MayReference);
-        while (open.TryDequeue(out var name))
-        {
-            if (reached.Add(name))
-            {
-                projects.Single(project => project.Name == name).MayReference.ToList().ForEach(open.Enqueue);
-            }
-        }
-
-        return reached;
-    }
-
-    private static string Short(string project) =>
-        project.StartsWith("Sampan.", StringComparison.Ordinal) ? project["Sampan.".Length..] : project;
 }

@@ -5,7 +5,9 @@ using Sampan.Tidy.Tests.Core;
 
 namespace Sampan.Tidy.Tests.Rules;
 
-/// <summary>Dependency injection is limited to the server. Other projects take plain arguments.</summary>
+/// <summary>
+/// Dependency injection is limited to the code that runs in a .NET host. Other projects take plain arguments.
+/// </summary>
 internal sealed class Injection : Rule
 {
     private static readonly string[] _names =
@@ -13,6 +15,9 @@ internal sealed class Injection : Rule
         "IOptions", "IOptionsMonitor", "IOptionsSnapshot", "IServiceProvider", "IServiceCollection", "IConfiguration",
         "ActivatorUtilities",
     ];
+
+    private static readonly string[] _hostFolders =
+        ["src/embedding/Sampan.Hosting/", "src/rpc/", "src/services/", "src/server/"];
 
     /// <inheritdoc/>
     public override string Id => "injection";
@@ -22,7 +27,7 @@ internal sealed class Injection : Rule
 
     /// <inheritdoc/>
     public override bool Covers(SourceFile file) =>
-        file.SourceProject is not null && ProjectTable.Find(file.SourceProject)?.MayInject != true;
+        file.Project is not null && !_hostFolders.Any(folder => file.Path.StartsWith(folder, StringComparison.Ordinal));
 
     /// <inheritdoc/>
     public override void Visit(SyntaxNode node, SourceFile file, Report report)
@@ -30,7 +35,7 @@ internal sealed class Injection : Rule
         var name = ((SimpleNameSyntax)node).Identifier.Text;
         if (_names.Contains(name, StringComparer.Ordinal))
         {
-            report.Add(this, file, node, $"{name} outside the server: take plain arguments");
+            report.Add(this, file, node, $"{name} outside a host: take plain arguments");
         }
     }
 }

@@ -26,7 +26,7 @@ internal sealed class KindsOfType : Rule
     ];
 
     /// <inheritdoc/>
-    public override bool Covers(SourceFile file) => file.SourceProject is not null;
+    public override bool Covers(SourceFile file) => file.Project is not null;
 
     /// <inheritdoc/>
     public override void Visit(SyntaxNode node, SourceFile file, Report report)
@@ -46,7 +46,8 @@ internal sealed class KindsOfType : Rule
     {
         var isValue = type is RecordDeclarationSyntax && type.Modifiers.Any(SyntaxKind.ReadOnlyKeyword);
         var isOnStack = type.Modifiers.Any(SyntaxKind.RefKeyword);
-        if (file.SourceProject is "Model" or "Raft" && PublicApi.IsVisible(type) && !isValue && !isOnStack)
+        var isOfCore = file is { ProjectName: "Sampan.Raft" } or { ProjectName: "Sampan.Base", Folder: "Model" };
+        if (isOfCore && PublicApi.IsVisible(type) && !isValue && !isOnStack)
         {
             report.Add(this, file, type, "a public struct here is a readonly record struct");
         }

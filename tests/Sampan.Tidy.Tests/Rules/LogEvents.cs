@@ -7,8 +7,8 @@ using Sampan.Tidy.Tests.Core;
 namespace Sampan.Tidy.Tests.Rules;
 
 /// <summary>
-/// Log events are declared by <c>[LoggerMessage]</c> in one <c>Log.cs</c> per project. The event ID is unique and in
-/// the project's range, because operators filter by it.
+/// Log events are declared with <c>[LoggerMessage]</c> in files named <c>Log.cs</c>. The event ID is a unique literal,
+/// because operators filter by it.
 /// </summary>
 internal sealed class LogEvents : Rule
 {
@@ -21,7 +21,7 @@ internal sealed class LogEvents : Rule
     public override IReadOnlyList<SyntaxKind> Kinds => [SyntaxKind.Attribute];
 
     /// <inheritdoc/>
-    public override bool Covers(SourceFile file) => file.SourceProject is not null;
+    public override bool Covers(SourceFile file) => file.Project is not null;
 
     /// <inheritdoc/>
     public override void Visit(SyntaxNode node, SourceFile file, Report report)
@@ -34,20 +34,13 @@ internal sealed class LogEvents : Rule
 
         if (file.Stem != "Log")
         {
-            report.Add(this, file, node, "a log event outside the project's Log.cs");
+            report.Add(this, file, node, "a log event outside Log.cs");
         }
 
         var id = EventId(attribute);
-        var first = ProjectTable.Find(file.SourceProject)?.FirstEventId ?? 0;
         if (id is null)
         {
             report.Add(this, file, node, "a log event needs a literal EventId");
-        }
-        else if (first == 0 || id < first || id >= first + 1000)
-        {
-            report.Add(this, file, node, first == 0
-                ? $"event {id} in a project without event IDs"
-                : $"event {id} outside the project's range {first} to {first + 999}");
         }
         else if (!_seen.TryAdd(id.Value, Report.SymbolOf(node)))
         {

@@ -6,8 +6,9 @@ using Sampan.Tidy.Tests.Core;
 namespace Sampan.Tidy.Tests.Rules;
 
 /// <summary>
-/// A namespace is the project and the folders below it, and covers the whole file. A folder that begins with
-/// <c>Microsoft.</c> has extension methods that programs find in that namespace.
+/// A namespace is the root namespace of the project and the folders below it, and covers the whole file. A folder with
+/// a subject of its own may omit the project, as <c>Sampan.Base/Model</c> does with <c>Sampan.Model</c>. A folder that
+/// begins with <c>Microsoft.</c> has extension methods that applications find in that namespace.
 /// </summary>
 internal sealed class NamespaceIsFolder : Rule
 {
@@ -25,11 +26,8 @@ internal sealed class NamespaceIsFolder : Rule
     public override void Visit(SyntaxNode node, SourceFile file, Report report)
     {
         var declared = ((BaseNamespaceDeclarationSyntax)node).Name.ToString();
-        var root = ProjectTable.Find(file.SourceProject)?.Namespace ?? file.ProjectName;
-        var expected = file.Folder.Length == 0 ? root
-            : file.Folder.StartsWith("Microsoft.", StringComparison.Ordinal) ? file.Folder
-            : $"{root}.{file.Folder}";
-        if (declared != expected)
+        var expected = ExpectedIn(file);
+        if (declared != expected && declared != $"Sampan.{file.Folder}")
         {
             report.Add(this, file, node, $"namespace {declared} in folder {expected}");
         }
@@ -37,5 +35,16 @@ internal sealed class NamespaceIsFolder : Rule
         {
             report.Add(this, file, node, "a namespace covers the whole file: end it with a semicolon");
         }
+    }
+
+    private static string ExpectedIn(SourceFile file)
+    {
+        if (file.Folder.StartsWith("Microsoft.", StringComparison.Ordinal))
+        {
+            return file.Folder;
+        }
+
+        var root = file.Project?.RootNamespace ?? file.ProjectName;
+        return file.Folder.Length == 0 ? root : $"{root}.{file.Folder}";
     }
 }

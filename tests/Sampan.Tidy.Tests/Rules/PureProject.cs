@@ -30,7 +30,7 @@ internal sealed class PureProject : Rule
     ];
 
     /// <inheritdoc/>
-    public override bool Covers(SourceFile file) => ProjectTable.IsPure(file);
+    public override bool Covers(SourceFile file) => file.Project?.Kind == ProjectKind.Pure;
 
     /// <inheritdoc/>
     public override void Visit(SyntaxNode node, SourceFile file, Report report)

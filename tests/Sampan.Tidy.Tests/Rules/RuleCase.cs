@@ -1,4 +1,3 @@
-using System.Globalization;
 using Sampan.Tidy.Tests.Core;
 
 namespace Sampan.Tidy.Tests.Rules;
@@ -7,8 +6,7 @@ namespace Sampan.Tidy.Tests.Rules;
 /// One case of a file in <c>cases/</c>: some small source files and what the rule says about them.
 /// </summary>
 /// <remarks>
-/// <c>## title</c> begins a case, <c>### path</c> a file of it, <c>----</c> the expected findings, one a line. A line
-/// <c>@repeat n text</c> stands for n such lines, so that sizes can be tried without long files.
+/// <c>## title</c> begins a case, <c>### path</c> a file of it, <c>----</c> the expected findings, one a line.
 /// </remarks>
 internal sealed record RuleCase(string Title, IReadOnlyList<SourceFile> Files, string Expected)
 {
@@ -34,17 +32,6 @@ internal sealed record RuleCase(string Title, IReadOnlyList<SourceFile> Files, s
     private static SourceFile Parse(string text)
     {
         var end = text.IndexOf('\n', StringComparison.Ordinal);
-        return new SourceFile(text[..end].Trim(), string.Join('\n', text[(end + 1)..].Split('\n').SelectMany(Expand)));
-    }
-
-    private static IEnumerable<string> Expand(string line)
-    {
-        if (!line.StartsWith("@repeat ", StringComparison.Ordinal))
-        {
-            return [line];
-        }
-
-        var parts = line.Split(' ', 3);
-        return Enumerable.Repeat(parts[2], int.Parse(parts[1], CultureInfo.InvariantCulture));
+        return new SourceFile(text[..end].Trim(), text[(end + 1)..]);
     }
 }

@@ -18,7 +18,7 @@ internal sealed class Signatures : Rule
         [SyntaxKind.ParameterList, SyntaxKind.BracketedParameterList, SyntaxKind.IdentifierName];
 
     /// <inheritdoc/>
-    public override bool Covers(SourceFile file) => file.SourceProject is not null;
+    public override bool Covers(SourceFile file) => file.Project is not null;
 
     /// <inheritdoc/>
     public override void Visit(SyntaxNode node, SourceFile file, Report report)

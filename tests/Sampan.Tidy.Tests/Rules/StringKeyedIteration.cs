@@ -21,7 +21,7 @@ internal sealed class StringKeyedIteration : Rule
     public override string Id => "string-keyed-iteration";
 
     /// <inheritdoc/>
-    public override bool Covers(SourceFile file) => ProjectTable.IsPure(file);
+    public override bool Covers(SourceFile file) => file.Project?.Kind == ProjectKind.Pure;
 
     /// <inheritdoc/>
     public override void Visit(SyntaxNode node, SourceFile file, Report report)

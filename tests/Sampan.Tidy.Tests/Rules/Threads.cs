@@ -6,8 +6,8 @@ using Sampan.Tidy.Tests.Core;
 namespace Sampan.Tidy.Tests.Rules;
 
 /// <summary>
-/// Only few files may use threads, locks and atomics, so that races can be in few places only. Other code shares state
-/// through a mailbox. A further file needs a line with a reason in <c>eng/style/allow.txt</c>.
+/// Only few files may use threads and atomics, so that races can be in few places only. Projects of the kinds async and
+/// io may use locks. Other code shares state through a mailbox, or needs a line in <c>eng/style/allow.txt</c>.
 /// </summary>
 internal sealed class Threads : Rule
 {
@@ -22,14 +22,13 @@ internal sealed class Threads : Rule
 
     private static readonly string[] _atomics = ["Interlocked", "Volatile"];
 
-    // What a file may use; a path that ends in a slash is a whole project.
+    // What a file may use; a path that ends in a slash is a whole folder.
     private static readonly (string Path, string[] Granted)[] _grants =
     [
-        ("src/engine/Sampan.Io/WorkerThread.cs", [.. _threads, .. _locks, .. _atomics, "lock", "volatile"]),
-        ("src/engine/Sampan.Io/ThreadPark.cs", [.. _locks, .. _atomics]),
-        ("src/engine/Sampan.Io/WorkerThreadRunner.cs", ["Lock", "lock"]),
+        ("src/engine/Sampan.Io/WorkerThread.cs", [.. _threads, .. _atomics, "volatile"]),
+        ("src/engine/Sampan.Io/ThreadPark.cs", _atomics),
         ("src/engine/Sampan.Io/ThreadPoolCompletionQueue.cs", ["ThreadPool"]),
-        ("src/engine/Sampan.Io/DiskReaders.cs", ["Thread", "Monitor", "lock"]),
+        ("src/engine/Sampan.Io/DiskReaders.cs", ["Thread"]),
         ("src/engine/Sampan.MultiRaft/Mailbox.cs", [.. _locks, .. _atomics, "lock", "volatile"]),
         ("src/engine/Sampan.MultiRaft/Applying/ApplyWorker.cs", ["Lock", "lock"]),
         ("src/engine/Sampan.MultiRaft/Groups/GroupTable.cs", [.. _atomics, "volatile"]),
@@ -42,13 +41,11 @@ internal sealed class Threads : Rule
         ("src/engine/Sampan.MultiRaft.Abstractions/ViewReader.cs", ["Lock", "lock"]),
         ("src/engine/Sampan.MultiRaft.Abstractions/Writes/", ["Lock", "lock"]),
         ("src/engine/Sampan.MultiRaft/Groups/ContactSummary.cs", ["Lock", "lock"]),
-        ("src/engine/Sampan.RocksDb/RocksDbView.cs", ["Lock", "lock"]),
-        ("src/engine/Sampan.RocksDb/WriteBack/", [.. _atomics, "Lock", "lock", "volatile"]),
+        ("src/engine/Sampan.RocksDb/WriteBack/", [.. _atomics, "volatile"]),
         ("src/engine/Sampan.Storage/", _atomics),
-        (
-            "src/regions/Sampan.Regions/Regions/Storage/RegionDatabase.cs",
-            [.. _locks, .. _atomics, "lock", "volatile"]),
-        ("src/regions/Sampan.Regions/Regions/Storage/CachedStorage.cs", [.. _locks, .. _atomics, "lock"]),
+        ("src/regions/Sampan.Regions/Regions/Storage/RegionDatabase.cs", [.. _atomics, "volatile"]),
+        ("src/regions/Sampan.Regions/Regions/Storage/CachedStorage.cs", _atomics),
+        ("src/queue/Sampan.Queue.Machine/", ["Lock", "lock"]),
         ("src/embedding/Sampan.Commands/Streams/CommandStream.cs", ["ExecutionContext", "volatile"]),
         ("src/embedding/Sampan.Commands/Streams/StreamCommand.cs", ["ExecutionContext", "Interlocked"]),
         ("src/rpc/Sampan.Client/Calls/PoolCompletions.cs", ["ThreadPool"]),
@@ -66,7 +63,7 @@ internal sealed class Threads : Rule
     ];
 
     /// <inheritdoc/>
-    public override bool Covers(SourceFile file) => file.SourceProject is not null;
+    public override bool Covers(SourceFile file) => file.Project is not null;
 
     /// <inheritdoc/>
     public override void Visit(SyntaxNode node, SourceFile file, Report report)
@@ -101,7 +98,7 @@ internal sealed class Threads : Rule
 
     private static bool IsGranted(string used, SourceFile file)
     {
-        var mayLock = ProjectTable.Find(file.SourceProject)?.MayLock == true
+        var mayLock = file.Project?.Kind is ProjectKind.Async or ProjectKind.Io
             && (used == "lock" || _locks.Contains(used, StringComparer.Ordinal));
         return mayLock || _grants.Any(grant => Applies(grant.Path, file.Path) && grant.Granted.Contains(used));
     }

@@ -1,7 +1,6 @@
 using Microsoft.CodeAnalysis;
 using Microsoft.CodeAnalysis.CSharp;
 using Sampan.Tidy.Tests.Core;
-using Sampan.Tidy.Tests.Words;
 
 namespace Sampan.Tidy.Tests.Rules;
 

@@ -24,9 +24,11 @@ internal sealed class Waiting : Rule
     /// <inheritdoc/>
     public override void Visit(SyntaxNode node, SourceFile file, Report report)
     {
+        // The simulator's workloads have a kind, so the analyzers allow them only the simulated clock.
+        var isTest = file is { Area: "tests", Project: null };
         var broken = node switch
         {
-            MemberAccessExpressionSyntax access => InAccess(access, file.Area == "tests"),
+            MemberAccessExpressionSyntax access => InAccess(access, isTest),
             MethodDeclarationSyntax method => IsAsyncVoid(method.Modifiers, method.ReturnType) ? "async void" : null,
             LocalFunctionStatementSyntax local => IsAsyncVoid(local.Modifiers, local.ReturnType) ? "async void" : null,
             _ => null,

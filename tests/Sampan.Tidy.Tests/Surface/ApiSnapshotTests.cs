@@ -1,6 +1,5 @@
 using Sampan.TestSupport;
 using Sampan.Tidy.Tests.Core;
-using Sampan.Tidy.Tests.Words;
 
 namespace Sampan.Tidy.Tests.Surface;
 

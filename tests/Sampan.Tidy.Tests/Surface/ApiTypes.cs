@@ -22,7 +22,7 @@ internal sealed partial class ApiTypes
         {
             foreach (var member in file.Root.DescendantNodes().OfType<MemberDeclarationSyntax>().Where(IsVisibleType))
             {
-                var name = Words.TypeName.Of(member);
+                var name = TypeName.Of(member);
                 if (!_declarations.TryGetValue(name, out var declarations))
                 {
                     _declarations[name] = declarations = [];

@@ -1,7 +1,6 @@
 using System.Text.RegularExpressions;
 using Microsoft.CodeAnalysis.CSharp.Syntax;
 using Sampan.Tidy.Tests.Core;
-using Sampan.Tidy.Tests.Words;
 
 namespace Sampan.Tidy.Tests.Surface;
 

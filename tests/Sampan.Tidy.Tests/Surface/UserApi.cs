@@ -20,7 +20,7 @@ internal static class UserApi
         "GroupClient", "StateSimulation", "GeneratedJsonAttribute",
     ];
 
-    private static readonly ApiTypes _types = new(Checkout.Files.Where(file => file.SourceProject is not null));
+    private static readonly ApiTypes _types = new(Checkout.Files.Where(file => file.Area == "src"));
 
     /// <summary>The declarations of the types that applications use.</summary>
     public static IReadOnlyList<(SourceFile File, MemberDeclarationSyntax Syntax)> Used { get; } =
@@ -40,7 +40,7 @@ internal static class UserApi
 
     // Applications import the namespace Sampan, and call extension methods without naming their class.
     private static bool IsEntryPoint(MemberDeclarationSyntax type) =>
-        _entryPoints.Contains(Words.TypeName.Of(type), StringComparer.Ordinal)
+        _entryPoints.Contains(TypeName.Of(type), StringComparer.Ordinal)
         || (type.Parent is BaseNamespaceDeclarationSyntax space && space.Name.ToString() == "Sampan")
         || ExtensionMethods(type).Any();
 

@@ -3,7 +3,7 @@ using Microsoft.CodeAnalysis;
 using Microsoft.CodeAnalysis.CSharp;
 using Microsoft.CodeAnalysis.CSharp.Syntax;
 
-namespace Sampan.Tidy.Tests.Words;
+namespace Sampan.Tidy.Tests.Core;
 
 /// <summary>The names of declared types.</summary>
 internal static partial class TypeName
