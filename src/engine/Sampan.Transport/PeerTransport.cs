@@ -562,7 +562,7 @@ public sealed class PeerTransport : ITransport, IDisposable
     {
         lock (_prngGate)
         {
-            return delay * (0.5 + (_prng.NextBelow(1000) / 1000.0));
+            return Backoff.Jitter(delay, _prng.Next());
         }
     }
 

@@ -1,3 +1,5 @@
+using Sampan.Base;
+
 namespace Sampan.Io.Windows;
 
 /// <summary>
@@ -20,7 +22,7 @@ internal sealed class FileConflicts(Action<TimeSpan> wait)
                 return error;
             }
 
-            wait(TimeSpan.FromMilliseconds(1 << attempt));
+            wait(Backoff.Delay(TimeSpan.FromMilliseconds(1), TimeSpan.MaxValue, attempt));
         }
     }
 }

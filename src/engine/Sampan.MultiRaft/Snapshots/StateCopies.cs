@@ -15,7 +15,7 @@ internal sealed class StateCopies(
 {
     // Other members may need the same snapshot soon.
     private readonly TimeSpan _firstDelay = electionTimeout * 10;
-    private readonly TimeSpan _delayMax = electionTimeout * 600;
+    private readonly TimeSpan _delayMax = electionTimeout * 640;
 
     // Limited: entries of snapshots that newer ones have replaced end when they are due.
     private readonly List<Copy> _copies = [];
@@ -64,7 +64,7 @@ internal sealed class StateCopies(
                 }
 
                 copy.Due = now.After(copy.Delay);
-                copy.Delay = copy.Delay < _delayMax ? copy.Delay * 2 : copy.Delay;
+                copy.Delay = Backoff.Next(copy.Delay, _firstDelay, _delayMax);
             }
 
             next = Instant.Min(next, copy.Due);

@@ -112,7 +112,7 @@ internal sealed class ElectionTimer
             return;
         }
 
-        _spread = TimeSpan.FromTicks(Math.Min(_spread.Ticks * 2, _timeout.Ticks));
+        _spread = Backoff.Next(_spread, _firstSpread, _timeout);
 
         // A candidate that has lost must not depose the winner, whose last votes may still wait for their syncs.
         Deadline = Instant.Max(now, Votes.ExpectedEnd).After(_prng.NextBelow(_spread));

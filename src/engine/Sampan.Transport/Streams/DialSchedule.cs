@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using Sampan.Base;
 using Sampan.Model;
 
 namespace Sampan.Transport.Streams;
@@ -214,7 +215,7 @@ internal sealed class DialSchedule
             _delay = isFenced ? _options.RedialMax : wasOpen ? _options.RedialMin : _delay;
             _next += wasOpen ? 0 : 1;
             Pause(jitter(_delay) + (wasOpen ? _patience : TimeSpan.Zero));
-            _delay = _delay * 2 < _options.RedialMax ? _delay * 2 : _options.RedialMax;
+            _delay = Backoff.Next(_delay, _options.RedialMin, _options.RedialMax);
         }
     }
 

@@ -17,7 +17,7 @@ namespace Sampan.Queue.Hosting;
 internal sealed class RepairJob(QueueStore queue, StoreHost host, ILogger logger)
 {
     // Each attempt reads the whole file, so the delay doubles up to this limit.
-    private const int RetrySecondsMax = 60;
+    private static readonly TimeSpan _retryDelayMax = TimeSpan.FromMinutes(1);
 
     private static readonly TimeSpan _interval = TimeSpan.FromSeconds(1);
 
@@ -86,7 +86,7 @@ internal sealed class RepairJob(QueueStore queue, StoreHost host, ILogger logger
             return
             [
                 .. damaged.Where(one => !_failures.TryGetValue((one.Region, one.File.Name), out var last)
-                        || queue.Time.GetElapsedTime(last.Timestamp).TotalSeconds >= last.RetrySeconds)
+                        || queue.Time.GetElapsedTime(last.Timestamp) >= last.RetryDelay)
                     .Select(one => (one.Region, one.File)),
             ];
         }
@@ -133,8 +133,8 @@ internal sealed class RepairJob(QueueStore queue, StoreHost host, ILogger logger
             _failures.Remove((region, file.Name), out var last);
             if (repair?.IsRepaired != true)
             {
-                var seconds = Math.Clamp(2 * last.RetrySeconds, 1, RetrySecondsMax);
-                _failures[(region, file.Name)] = new(repair?.LostOffset, queue.Time.GetTimestamp(), seconds);
+                var delay = Backoff.Next(last.RetryDelay, _interval, _retryDelayMax);
+                _failures[(region, file.Name)] = new(repair?.LostOffset, queue.Time.GetTimestamp(), delay);
                 return;
             }
         }
@@ -144,5 +144,5 @@ internal sealed class RepairJob(QueueStore queue, StoreHost host, ILogger logger
         Log.FileRepaired(logger, file.Name, regionName);
     }
 
-    private readonly record struct Failure(long? LostOffset, long Timestamp, int RetrySeconds);
+    private readonly record struct Failure(long? LostOffset, long Timestamp, TimeSpan RetryDelay);
 }

@@ -194,8 +194,7 @@ internal sealed class RegionRouter
         + "it, or one of them waits for a region that is unavailable.");
 
     /// <summary>Returns the delay before the attempt that follows one with this delay.</summary>
-    public static TimeSpan Next(TimeSpan delay) =>
-        delay == TimeSpan.Zero ? _shortestDelay : delay * 2 < _longestDelay ? delay * 2 : _longestDelay;
+    public static TimeSpan Next(TimeSpan delay) => Backoff.Next(delay, _shortestDelay, _longestDelay);
 
     /// <summary>Waits for keys that move. Throws a <see cref="RaftException"/> after the time limit.</summary>
     public Task WaitAsync(ReadOnlyMemory<byte> key, long begin, TimeSpan delay, CancellationToken cancellation)

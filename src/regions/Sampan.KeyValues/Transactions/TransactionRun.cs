@@ -1,4 +1,5 @@
 using System.Globalization;
+using Sampan.Base;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Placement;
 using Sampan.Ranges;
@@ -11,7 +12,8 @@ internal sealed class TransactionRun(
     KeyValueStore store, WriteCoordinator coordinator, TimeSpan timeLimit, CancellationToken cancellation)
 {
     // The delays grow until the callers of a busy key rarely meet.
-    private const int DoublingsMax = 8;
+    private static readonly TimeSpan _firstDelay = TimeSpan.FromMilliseconds(2);
+    private static readonly TimeSpan _longestDelay = TimeSpan.FromMilliseconds(256);
 
     private ReadOnlyMemory<byte> _contended;
     private bool _isRangeContended;
@@ -32,7 +34,7 @@ internal sealed class TransactionRun(
                     return await run.ConfigureAwait(false);
                 }
 
-                var longest = TimeSpan.FromMilliseconds(1 << Math.Min(++_conflicts, DoublingsMax));
+                var longest = Backoff.Delay(_firstDelay, _longestDelay, attempt: _conflicts++);
                 await Task.Delay(coordinator.DrawDelay(longest), coordinator.Time, ended.Token).ConfigureAwait(false);
             }
         }

@@ -1,3 +1,4 @@
+using Sampan.Base;
 using Sampan.Composition;
 using Sampan.Etcd.Machine;
 using Sampan.Health;
@@ -54,9 +55,10 @@ internal sealed class ClusterSurvey(StoreHost host, Func<PlacementState> getPlac
         var members = Array.ConvertAll(Members, member => member.Store.Value);
         var first = await AskAsync(members.Union([host.Self.Value]), cancellation).ConfigureAwait(false);
         var health = new ClusterHealth(first, first, getPlacement()) { Members = members };
-        var pause = host.Disk.Interval / FirstPauseDivisor;
-        for (var round = 1; round < RoundsMax && health.IsUnsettled; round++, pause *= 2)
+        var firstPause = host.Disk.Interval / FirstPauseDivisor;
+        for (var round = 1; round < RoundsMax && health.IsUnsettled; round++)
         {
+            var pause = Backoff.Delay(firstPause, TimeSpan.MaxValue, attempt: round - 1);
             await Task.Delay(pause, host.Time, cancellation).ConfigureAwait(false);
             var last = await AskAsync(health.Reports.Keys, cancellation).ConfigureAwait(false);
             health = new ClusterHealth(first, last, getPlacement()) { Members = members };

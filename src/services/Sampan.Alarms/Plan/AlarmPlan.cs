@@ -1,3 +1,5 @@
+using Sampan.Base;
+
 namespace Sampan.Plan;
 
 /// <summary>Decides when a receiver gets a message, and about which alarms.</summary>
@@ -114,7 +116,7 @@ internal static class AlarmPlan
         IReadOnlyDictionary<string, DateTimeOffset> missingSince,
         DateTimeOffset now)
     {
-        var delay = EndDelayMin * (1 << Math.Clamp(before.Returns, 0, DoublingsMax));
+        var delay = Backoff.Delay(EndDelayMin, TimeSpan.MaxValue, Math.Min(before.Returns, DoublingsMax));
         return before.EndedAt is null && !IsForgotten(before, now)
             && missingSince.TryGetValue(name, out var since) && now - since >= delay
             ? EndOf(name, before)

@@ -1,3 +1,4 @@
+using Sampan.Base;
 using Sampan.Plan;
 
 namespace Sampan.Sending;
@@ -55,9 +56,7 @@ internal sealed class Retries(TimeProvider time)
         if (_isRetry || IsEmpty)
         {
             _retriedAt = now;
-            _delay = IsEmpty || _delay == TimeSpan.Zero ? AlarmPlan.Pause
-                : _delay * 2 < DelayMax ? _delay * 2
-                : DelayMax;
+            _delay = IsEmpty ? AlarmPlan.Pause : Backoff.Next(_delay, AlarmPlan.Pause, DelayMax);
         }
 
         _countMax = Math.Max(1, message.Count / 2);

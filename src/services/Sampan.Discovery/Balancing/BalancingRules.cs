@@ -1,3 +1,5 @@
+using Sampan.Base;
+
 namespace Sampan.Balancing;
 
 /// <summary>The decisions of the balancer, as pure functions.</summary>
@@ -63,13 +65,6 @@ internal static class BalancingRules
     /// <summary>Returns the time until the next trial, which is longer if the instance has not recovered.</summary>
     /// <param name="last">The time of its last ejection; zero if there was none.</param>
     /// <param name="inUse">For how long it has been in use since then.</param>
-    public static TimeSpan NextEjection(TimeSpan last, TimeSpan inUse)
-    {
-        if (inUse >= last)
-        {
-            return EjectionMin;
-        }
-
-        return 2 * last < EjectionMax ? 2 * last : EjectionMax;
-    }
+    public static TimeSpan NextEjection(TimeSpan last, TimeSpan inUse) =>
+        inUse >= last ? EjectionMin : Backoff.Next(last, EjectionMin, EjectionMax);
 }

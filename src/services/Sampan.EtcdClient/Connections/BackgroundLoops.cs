@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Logging;
+using Sampan.Base;
 
 namespace Sampan.Connections;
 
@@ -93,7 +94,7 @@ internal sealed class BackgroundLoops(TimeProvider time, ILogger logger, Cancell
             // A log that fails too does not end the loop.
             await LogAsync(name, delay, cause).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             await Task.Delay(delay, time, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            delay = delay < LastDelay ? 2 * delay : LastDelay;
+            delay = Backoff.Next(delay, FirstDelay, LastDelay);
         }
     }
 

@@ -1,3 +1,5 @@
+using Sampan.Base;
+
 namespace Sampan.Connections;
 
 /// <summary>
@@ -6,24 +8,26 @@ namespace Sampan.Connections;
 /// </summary>
 internal sealed class RetryDelay(TimeProvider time)
 {
-    private const int FirstMs = 50;
-    private const int LastMs = 2_000;
-
     // Spreads neighboring numbers over all 64 bits.
     private const ulong Spread = 0x9E37_79B9_7F4A_7C15;
 
-    private int _nextMs = FirstMs;
+    private static readonly TimeSpan _first = TimeSpan.FromMilliseconds(50);
+    private static readonly TimeSpan _maximum = TimeSpan.FromSeconds(2);
+
+    private TimeSpan _previous;
+
+    /// <summary>Returns the average delay after a number of earlier delays.</summary>
+    public static TimeSpan AverageOf(int attempt) => Backoff.Delay(_first, _maximum, attempt);
 
     /// <summary>Waits before the next attempt.</summary>
     public Task WaitAsync(CancellationToken cancellation)
     {
         // No two processes have the same monotonic time. In the simulator, a seed repeats it.
         var draw = unchecked((ulong)time.GetTimestamp() * Spread) >> 33;
-        var delayMs = (_nextMs / 2) + (int)(draw % (ulong)_nextMs);
-        _nextMs = Math.Min(2 * _nextMs, LastMs);
-        return Task.Delay(TimeSpan.FromMilliseconds(delayMs), time, cancellation);
+        _previous = Backoff.Next(_previous, _first, _maximum);
+        return Task.Delay(Backoff.Jitter(_previous, draw), time, cancellation);
     }
 
     /// <summary>Begins again with the shortest time, after an attempt that succeeded.</summary>
-    public void Reset() => _nextMs = FirstMs;
+    public void Reset() => _previous = TimeSpan.Zero;
 }

@@ -180,8 +180,7 @@ internal sealed partial class EtcdJobStore : IJobStore, IDisposable
     }
 
     /// <inheritdoc/>
-    public TimeSpan GetAcquireRetryDelay(int failureCount) =>
-        TimeSpan.FromMilliseconds(Math.Min(50 * Math.Pow(2, Math.Min(failureCount, 10)), 2_000));
+    public TimeSpan GetAcquireRetryDelay(int failureCount) => RetryDelay.AverageOf(failureCount);
 
     private async Task FollowAsync(bool isOpen, CancellationToken stop)
     {

@@ -1,3 +1,4 @@
+using Sampan.Base;
 using Sampan.Records;
 
 namespace Sampan.Plan;
@@ -48,8 +49,11 @@ internal static class RetryRules
 
     private static TimeSpan DefaultDelay(int failures, TimeSpan? busy)
     {
-        var delay = busy + _firstDelay ?? _firstDelay * (1 << Math.Clamp(failures - 1, 0, 6));
-        var longest = busy is null ? _longestDelay : _longestBusyDelay;
-        return delay < longest ? delay : longest;
+        if (busy + _firstDelay is { } delay)
+        {
+            return delay < _longestBusyDelay ? delay : _longestBusyDelay;
+        }
+
+        return Backoff.Delay(_firstDelay, _longestDelay, failures - 1);
     }
 }

@@ -1,6 +1,7 @@
 using System.Data.Common;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
+using Sampan.Base;
 using Sampan.Connections;
 using Sampan.Transactional;
 
@@ -43,7 +44,7 @@ internal sealed class OutboxRelay(
     private TimeProvider Time => stalls.Time;
 
     /// <summary>The root of the environment whose rows it sends.</summary>
-    public string Root { get; init; } = Base.NameScope.DefaultRoot;
+    public string Root { get; init; } = NameScope.DefaultRoot;
 
     /// <summary>The databases of the application.</summary>
     public IReadOnlyList<IOutboxSource> Sources => sources;
@@ -204,7 +205,7 @@ internal sealed class OutboxRelay(
                 await Task.Delay(_busyDelay, Time, stop).ConfigureAwait(false);
             }
 
-            delay = pass.WasBusy ? _firstDelay : 3 * delay < _lastDelay ? 3 * delay : _lastDelay;
+            delay = pass.WasBusy ? _firstDelay : Backoff.Next(delay, _firstDelay, _lastDelay, factor: 3);
         }
     }
 

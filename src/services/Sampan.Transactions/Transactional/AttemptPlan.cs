@@ -1,3 +1,4 @@
+using Sampan.Base;
 using Sampan.Inbox;
 
 namespace Sampan.Transactional;
@@ -23,7 +24,7 @@ internal static class AttemptPlan
 
     // Most conflicts end with the commit that has caused them.
     private const int ImmediateRetries = 2;
-    private const int DoublingsMax = 8;
+    private const int PauseMsMax = 256;
 
     /// <summary>What the code is called for.</summary>
     public enum Kind
@@ -98,7 +99,8 @@ internal static class AttemptPlan
     /// <summary>Returns the limit of the random pause after a number of conflicts.</summary>
     public static TimeSpan LongestPause(int conflicts) => conflicts <= ImmediateRetries
         ? TimeSpan.Zero
-        : TimeSpan.FromMilliseconds(1 << Math.Min(conflicts - ImmediateRetries, DoublingsMax));
+        : Backoff.Delay(
+            TimeSpan.FromMilliseconds(1), TimeSpan.FromMilliseconds(PauseMsMax), conflicts - ImmediateRetries);
 
     /// <summary>Returns what follows an attempt.</summary>
     /// <param name="kind">What the code is called for.</param>

@@ -1,3 +1,4 @@
+using Sampan.Base;
 using Sampan.Placement.Rules;
 using Sampan.Placement.State;
 
@@ -325,7 +326,7 @@ internal sealed class ClusterOverview
     // A repair must not wait for an hour because other goals have failed, such as moves of the leader to a full disk.
     private TimeSpan DelayAfter(int failures, ReportedRegion region)
     {
-        var delay = Options.RetryDelay * (1 << Math.Clamp(failures - 1, 0, 6));
+        var delay = Backoff.Delay(Options.RetryDelay, 64 * Options.RetryDelay, failures - 1);
         if (region.HasContents && FindLearnerWithout(region, Rules.Find(region)) is not null)
         {
             // A second site cannot take over without this region.

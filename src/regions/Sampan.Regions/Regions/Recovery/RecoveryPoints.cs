@@ -212,7 +212,7 @@ internal sealed class RecoveryPoints(StoreHost host, RegionStore store, IFileSys
             await Task.Delay(_poll, host.Time, stopping).ConfigureAwait(false);
         }
 
-        _patience = _point != before ? _interval : _patience < _patienceMax ? 2 * _patience : _patienceMax;
+        _patience = _point != before ? _interval : Backoff.Next(_patience, _interval, _patienceMax);
     }
 
     private async Task<byte[]> TryFreezeAsync(CancellationToken stopping)
