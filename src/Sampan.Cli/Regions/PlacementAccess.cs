@@ -8,6 +8,7 @@ using Sampan.Placement.Queries;
 using Sampan.Placement.Rules;
 using Sampan.Placement.State;
 using Sampan.Placement.Steps;
+using Sampan.Routing;
 
 namespace Sampan.Cli.Regions;
 
@@ -21,7 +22,6 @@ internal sealed class PlacementAccess
 
     private static readonly TimeSpan _interval = TimeSpan.FromMilliseconds(500);
     private static readonly TimeProvider _time = new BootTimeProvider();
-    private static readonly CommandSet<PlacementState> _commands = PlacementCommands.CreateSet();
 
     private readonly RemoteGroup<PlacementState> _group;
     private KnownStore[] _stores = [];
@@ -42,7 +42,7 @@ internal sealed class PlacementAccess
 
     /// <summary>Returns the placement group, for requests that need neither members nor regions.</summary>
     public static RemoteGroup<PlacementState> GroupOf(SampanClient client) =>
-        client.Group(RegionNumber.Placement.Value, _commands);
+        client.Group(RegionNumber.Placement.Value, PlacementClient.Commands);
 
     /// <summary>
     /// Reads the members and the regions. Returns null if the cluster has none, because neither its key-value store

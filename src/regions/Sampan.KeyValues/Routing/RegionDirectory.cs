@@ -14,8 +14,6 @@ namespace Sampan.Routing;
 /// <summary>Reads the routes of regions from the placement group.</summary>
 internal sealed class RegionDirectory : IRegionDirectory
 {
-    private static readonly CommandSet<PlacementState> _commands = PlacementCommands.CreateSet();
-
     private readonly Func<GroupId, IGroupChannel> _open;
     private readonly CommandClient<PlacementState> _placement;
 
@@ -27,8 +25,7 @@ internal sealed class RegionDirectory : IRegionDirectory
     public RegionDirectory(Func<GroupId, IGroupChannel> open, TimeSpan requestTimeout, TimeProvider time)
     {
         _open = open;
-        _placement = new CommandClient<PlacementState>(
-            _commands, open(RegionNumber.Placement), requestTimeout, time);
+        _placement = PlacementClient.Create(open(RegionNumber.Placement), requestTimeout, time);
     }
 
     /// <summary>Implements <see cref="SendTogether"/> for channels that have calls.</summary>

@@ -1,12 +1,10 @@
 using System.Diagnostics.CodeAnalysis;
 using Sampan.Composition;
-using Sampan.GroupAccess;
 using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Placement;
 using Sampan.Placement.Commands;
 using Sampan.Regions.Agents;
-using Sampan.Sessions;
 
 namespace Sampan.Regions;
 
@@ -130,8 +128,7 @@ internal sealed class QueuePlacement(StoreHost host, RegionStore store, IPlacedQ
     {
         await host.EnsureGroupAsync(RegionNumber.Placement, cancellation).ConfigureAwait(false);
         await host.WaitForReplicaAsync(RegionNumber.Placement, cancellation).ConfigureAwait(false);
-        var client = new CommandClient<PlacementState>(
-            PlacementCommands.CreateSet(), new LocalChannel(RegionNumber.Placement, host), _requestTimeout, host.Time);
+        var client = LocalPlacement.Connect(host, _requestTimeout);
         await client.ProposeAsync(new DemandQueue(), term: null, cancellation).ConfigureAwait(false);
     }
 }

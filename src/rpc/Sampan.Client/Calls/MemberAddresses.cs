@@ -1,4 +1,5 @@
 using Grpc.Net.Client;
+using Sampan.Base;
 using Sampan.Wire;
 
 namespace Sampan.Calls;
@@ -6,15 +7,10 @@ namespace Sampan.Calls;
 /// <summary>
 /// The endpoints of a client: those that it was given, and those of the members that it has learned. Any thread.
 /// </summary>
-/// <remarks>
-/// The list of a member is used only if it contains the address at which that member was reached. Behind a proxy or
-/// in a container, the advertised addresses can belong to other servers, which must not get requests or credentials.
-/// </remarks>
+/// <remarks><see cref="MemberUrls"/> decides which addresses are used.</remarks>
 internal sealed class MemberAddresses(StoreEndpoint[] given, SampanClientOptions options, TimeProvider time)
     : IDisposable
 {
-    private static readonly TimeSpan _interval = TimeSpan.FromSeconds(15);
-
     // Guards changes of the fields below.
     private readonly Lock _gate = new();
     private readonly Dictionary<string, (StoreEndpoint Endpoint, GrpcChannel Channel)> _learned =
@@ -34,21 +30,18 @@ internal sealed class MemberAddresses(StoreEndpoint[] given, SampanClientOptions
     /// <summary>Uses the list that an endpoint has sent.</summary>
     public void Learn(StoreEndpoint asked, IEnumerable<string> urls)
     {
-        // Credentials never go from TLS to plain text, and another machine's loopback address is of no use.
-        var own = new Uri(asked.Address);
-        var members = urls.Select(text => Uri.TryCreate(text, UriKind.Absolute, out var url) ? url : null).OfType<Uri>()
-            .Where(url => (url.Scheme, url.IsLoopback) == (own.Scheme, own.IsLoopback))
-            .DistinctBy(NameOf, StringComparer.Ordinal).ToDictionary(NameOf, StringComparer.Ordinal);
+        var members = MemberUrls.Select(new Uri(asked.Address), urls);
         lock (_gate)
         {
-            if (_isDisposed || !members.ContainsKey(NameOf(own)))
+            if (_isDisposed || members is null)
             {
                 return;
             }
 
-            var present = given.Where(endpoint => members.Remove(NameOf(new Uri(endpoint.Address)))).ToArray();
+            var present = given.Where(endpoint => MemberUrls.Contain(members, new Uri(endpoint.Address))).ToArray();
+            var others = members.Where(url => !MemberUrls.Contain(present.Select(one => new Uri(one.Address)), url));
             _listed.UnionWith(present);
-            StoreEndpoint[] next = [.. given.Except(_listed.Except(present)), .. members.Values.Select(Open)];
+            StoreEndpoint[] next = [.. given.Except(_listed.Except(present)), .. others.Select(Open)];
             _current = next.SequenceEqual(Current) ? Current : next;
         }
     }
@@ -66,13 +59,11 @@ internal sealed class MemberAddresses(StoreEndpoint[] given, SampanClientOptions
         }
     }
 
-    private static string NameOf(Uri url) => $"{(url.Host is "localhost" ? "127.0.0.1" : url.Host)}:{url.Port}";
-
     private static async Task FollowAsync(WeakReference<MemberAddresses> addresses, TimeProvider time)
     {
         while (await AskAsync(addresses).ConfigureAwait(false))
         {
-            await Task.Delay(_interval, time).ConfigureAwait(false);
+            await Task.Delay(MemberUrls.Interval, time).ConfigureAwait(false);
         }
     }
 

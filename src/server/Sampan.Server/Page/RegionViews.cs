@@ -1,13 +1,12 @@
 using System.Text.Json.Nodes;
 using Sampan.Composition;
-using Sampan.GroupAccess;
 using Sampan.Grpc;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Operations.Views;
 using Sampan.Placement;
 using Sampan.Placement.Queries;
 using Sampan.Placement.State;
-using Sampan.Sessions;
+using Sampan.Regions;
 
 namespace Sampan.Server.Page;
 
@@ -17,7 +16,6 @@ internal sealed class RegionViews(StoreHost host, ClusterReadings cluster)
     private const int DecisionsMax = 10, KeysLengthMax = 130;
 
     private static readonly TimeSpan _timeLimit = TimeSpan.FromSeconds(5);
-    private static readonly CommandSet<PlacementState> _commands = PlacementCommands.CreateSet();
 
     /// <summary>A page of regions, the members with their shares, and the latest decisions.</summary>
     public MemberView List => new("regions/list", ListAsync);
@@ -36,8 +34,7 @@ internal sealed class RegionViews(StoreHost host, ClusterReadings cluster)
         }
 
         var reading = await cluster.ReadAsync().ConfigureAwait(false);
-        var placement = new CommandClient<PlacementState>(
-            _commands, new LocalChannel(RegionNumber.Placement, host), _timeLimit, host.Time);
+        var placement = LocalPlacement.Connect(host, _timeLimit);
         var regions = new List<KnownRegion>();
         while (await ReadAsync(new ListRegions(regions.LastOrDefault()?.Region ?? 0)).ConfigureAwait(false)
             is { Length: > 0 } next)

@@ -1,17 +1,15 @@
 using Grpc.Core;
+using Sampan.Base;
 using Sampan.Protocol.Etcd;
 
 namespace Sampan.Connections;
 
 /// <summary>Adds the cluster's present members to the endpoints of a connection. Any thread.</summary>
-/// <remarks>
-/// The list of a member is used only if it contains the address at which that member was reached. Behind a proxy or
-/// in a container, the advertised addresses can belong to other servers, which must not get requests or credentials.
-/// </remarks>
+/// <remarks><see cref="MemberUrls"/> decides which addresses are used.</remarks>
 internal sealed class MemberLearning(EtcdConnection connection, Login login)
 {
     /// <summary>The shortest time between two updates. A short-lived connection makes none.</summary>
-    public static readonly TimeSpan Interval = TimeSpan.FromSeconds(15);
+    public static readonly TimeSpan Interval = MemberUrls.Interval;
 
     // Guards changes of _askedAt and Updating.
     private readonly Lock _gate = new();
@@ -33,8 +31,6 @@ internal sealed class MemberLearning(EtcdConnection connection, Login login)
         }
     }
 
-    private static string NameOf(Uri url) => $"{(url.Host is "localhost" ? "127.0.0.1" : url.Host)}:{url.Port}";
-
     private async Task UpdateAsync(Endpoint asked)
     {
         await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
@@ -43,18 +39,15 @@ internal sealed class MemberLearning(EtcdConnection connection, Login login)
             return;
         }
 
-        // Credentials never go from TLS to plain text, and another machine's loopback address is of no use.
-        var members = list.Members.Where(member => !member.IsLearner).SelectMany(member => member.ClientURLs)
-            .Select(text => Uri.TryCreate(text, UriKind.Absolute, out var url) ? url : null).OfType<Uri>()
-            .Where(url => (url.Scheme, url.IsLoopback) == (asked.Address.Scheme, asked.Address.IsLoopback)).ToList();
-        if (!members.Select(NameOf).Contains(NameOf(asked.Address), StringComparer.Ordinal))
+        var listed = list.Members.Where(member => !member.IsLearner).SelectMany(member => member.ClientURLs);
+        if (MemberUrls.Select(asked.Address, listed) is not { } members)
         {
             return;
         }
 
         // An address behind a firewall would delay each change of the member by a timeout.
         var usable = new List<Uri>();
-        foreach (var url in members.ExceptBy(connection.Addresses.Select(NameOf), NameOf, StringComparer.Ordinal))
+        foreach (var url in members.Where(url => !MemberUrls.Contain(connection.Addresses, url)))
         {
             if (connection.Endpoints.Addresses.Contains(url) || await IsMemberAsync(url, list).ConfigureAwait(false))
             {

@@ -1,5 +1,4 @@
 using Sampan.Composition;
-using Sampan.GroupAccess;
 using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Placement;
@@ -19,8 +18,7 @@ internal sealed class PlacementLeader(StoreHost host, PlacementOptions options, 
     private static readonly TimeSpan _joinTime = TimeSpan.FromSeconds(5);
 
     private readonly PlacementCopier _copier = new(goals);
-    private readonly CommandClient<PlacementState> _client = new(
-        PlacementCommands.CreateSet(), new LocalChannel(RegionNumber.Placement, host), _interval * 5, host.Time);
+    private readonly CommandClient<PlacementState> _client = LocalPlacement.Connect(host, _interval * 5);
 
     private string[] _obstacle = [];
     private Dictionary<ulong, long> _learnerSince = [];

@@ -58,8 +58,7 @@ internal sealed class RegionAgent
         Silence = new StoreSilence(host);
         _copier = new PlacementCopier(regions.Goals);
         _mover = new RegionMover(group => new RegionClient(new LocalChannel(group, host), requestTimeout, host.Time));
-        _placement = new CommandClient<PlacementState>(
-            PlacementCommands.CreateSet(), new LocalChannel(RegionNumber.Placement, host), requestTimeout, host.Time);
+        _placement = LocalPlacement.Connect(host, requestTimeout);
     }
 
     /// <summary>How long this store has not heard from the others.</summary>

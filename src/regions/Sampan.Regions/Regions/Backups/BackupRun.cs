@@ -2,7 +2,6 @@ using System.Security.Cryptography;
 using System.Text.Json;
 using Sampan.Base;
 using Sampan.Composition;
-using Sampan.GroupAccess;
 using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Placement;
@@ -11,7 +10,6 @@ using Sampan.Placement.Rules;
 using Sampan.Regions.Machine.Backups;
 using Sampan.Regions.Protocol;
 using Sampan.Routing;
-using Sampan.Sessions;
 
 namespace Sampan.Regions.Backups;
 
@@ -138,8 +136,7 @@ internal sealed class BackupRun(
     {
         if (await HasAsync(RegionNumber.Placement).ConfigureAwait(false))
         {
-            var placement = new CommandClient<PlacementState>(
-                PlacementCommands.CreateSet(), new LocalChannel(RegionNumber.Placement, host), _timeout, host.Time);
+            var placement = LocalPlacement.Connect(host, _timeout);
             var rules = await placement.ReadAsync(new ListRules(), ReadConsistency.Linearizable, cancellation)
                 .ConfigureAwait(false);
             var json = JsonSerializer.SerializeToUtf8Bytes(rules, PlacementJson.Default.PlacementRuleArray);

@@ -1,9 +1,7 @@
 using Sampan.Composition;
-using Sampan.GroupAccess;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Placement;
 using Sampan.Placement.Earlier;
-using Sampan.Sessions;
 
 namespace Sampan.Regions.Earlier;
 
@@ -28,8 +26,7 @@ internal sealed class UpgradeRecord(StoreHost host, RegionReplicas replicas, Tim
             return;
         }
 
-        var client = new CommandClient<PlacementState>(
-            PlacementCommands.CreateSet(), new LocalChannel(RegionNumber.Placement, host), requestTimeout, host.Time);
+        var client = LocalPlacement.Connect(host, requestTimeout);
         try
         {
             await client.ProposeAsync(new UpgradeRegions(), term: null, stopping).ConfigureAwait(false);
