@@ -148,7 +148,7 @@ internal static class ConfigTables
         Printing.Console(document.Output).Write(table);
     }
 
-    private static string Describe(Setting setting) => setting switch
+    private static string Describe(DocumentValue setting) => setting switch
     {
         { IsSet: false } => "(none)",
         { Text: null } => Null,

@@ -80,7 +80,7 @@ internal static class ExportOrigin
         }
 
         bool Differs(IReadOnlyDictionary<string, string?> values, string name) =>
-            Setting.Find(values, name) != Setting.Find(current, name);
+            DocumentValue.Find(values, name) != DocumentValue.Find(current, name);
     }
 
     // It tells a release from the one with the same number in another cluster.

@@ -25,7 +25,7 @@ internal static class DevCommand
     // for outgoing connections.
     private static readonly int[] _defaultOffsets = [0, 20_000, 30_000, 10_000, 15_000];
     private static readonly int[] _portOffsets = [0, 2, 4, 6, 8];
-    private static readonly int[] _kafkaPorts = [KafkaSettings.DefaultPort, 19_092, 29_092, 14_092, 24_092];
+    private static readonly int[] _kafkaPorts = [QueueSettings.DefaultPort, 19_092, 29_092, 14_092, 24_092];
     private static readonly int _portMax = ushort.MaxValue - _portOffsets[^1] - 1;
 
     /// <summary>Creates the command.</summary>
@@ -100,11 +100,11 @@ internal static class DevCommand
             ["enable-ui"] = "true",
             ["first-backup-within"] = "0",
             // An application that is written for a larger cluster also runs against this one.
-            [KafkaSettings.RequireReplicas] = "false",
+            [QueueSettings.RequireReplicas] = "false",
         };
         if (kafkaPort != 0)
         {
-            flags[KafkaSettings.Listen] = KafkaSettings.Loopback(kafkaPort);
+            flags[QueueSettings.Listen] = QueueSettings.Loopback(kafkaPort);
         }
 
         var options = ServerOptions.From(
@@ -124,7 +124,7 @@ internal static class DevCommand
     /// <summary>Returns the ports of the stores for Kafka clients, for the options of the command.</summary>
     public static int[] KafkaPortsOf(int port, int kafkaPort, int nodes) => kafkaPort > 0
         ? [.. Enumerable.Range(kafkaPort, nodes)]
-        : KafkaSettings.FindFreePorts(port == DefaultPort ? _kafkaPorts[..nodes] : new int[nodes]);
+        : QueueSettings.FindFreePorts(port == DefaultPort ? _kafkaPorts[..nodes] : new int[nodes]);
 
     private static async Task<int> RunAsync(
         (int Port, int KafkaPort, int Nodes) given,

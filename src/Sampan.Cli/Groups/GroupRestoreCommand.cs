@@ -143,7 +143,7 @@ internal sealed class GroupRestoreCommand
         }
 
         using var backup = new BackupArchive(files, keys);
-        var problem = backup.Find(RecordKind.Etcd) is not null ? "`sampan server`. Use `sampan backup restore`"
+        var problem = backup.Find(ArchiveRecordKind.Etcd) is not null ? "`sampan server`. Use `sampan backup restore`"
             : restore.Only != default ? "a key-value store. Omit GROUP"
             : restore.Options.Founders.Count == 0
                 ? "a key-value store. Name the stores of the new cluster, such as --founders 1,2,3"

@@ -141,7 +141,7 @@ internal static class RecoveryView
 
         if (plan.Groups.Any(group => group.Found.Group == CatalogAccess.Id))
         {
-            console.WriteLine(KafkaSettings.SkipAdvice);
+            console.WriteLine(QueueSettings.SkipAdvice);
         }
 
         if (plan.Groups.Any(one => one.Outcome == RecoveryOutcome.LeftOut && RegionNumber.Of(one.Found.Group) == 0))

@@ -64,7 +64,7 @@ internal static class ImportCommand
             }
 
             var progress = new KeyProgress(console.Error, file.Keys, _time);
-            await progress.ShowAsync(KeyWriter.RunAsync(
+            await progress.ShowAsync(BulkKeyWriter.RunAsync(
                 client.KeyValues(), file.Read().ToAsyncEnumerable(), WritesMax, progress, _time, cancellation));
             await console.Output.WriteLineAsync($"Wrote {progress}.");
             return 0;

@@ -55,7 +55,7 @@ internal static class LoadCommand
                 random.Fill(value);
                 return new KeyValue($"{beginning}{number}", value, Revision: 0);
             });
-            await progress.ShowAsync(KeyWriter.RunAsync(
+            await progress.ShowAsync(BulkKeyWriter.RunAsync(
                 store, all.ToAsyncEnumerable(), parsed.GetValue(clients), progress, time, cancellation));
             await parsed.InvocationConfiguration.Output.WriteLineAsync($"Wrote {progress}.");
             return 0;

@@ -22,7 +22,7 @@ internal static class PodsRollCommand
         command.SetAction((parsed, stop) => shared.RunAsync(parsed, async api =>
         {
             using var logs = Running.Logs(LogLevel.Information);
-            var rollout = new Rollout(
+            var rollout = new PodRollout(
                 api,
                 Uri.EscapeDataString(parsed.GetRequiredValue(space)),
                 Uri.EscapeDataString(parsed.GetRequiredValue(name)),

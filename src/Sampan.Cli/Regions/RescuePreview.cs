@@ -37,7 +37,7 @@ internal static class RescuePreview
                 ? ["If clients write across regions, some writes can be incomplete afterward, and totals can be wrong."]
                 : [];
         string[] offsets = regions.Where((region, i) => lines[i] is not null && region.IsQueue).Any()
-            ? [KafkaSettings.SkipAdvice]
+            ? [QueueSettings.SkipAdvice]
             : [];
         return [.. lines.OfType<string>(), .. totals, .. offsets];
 

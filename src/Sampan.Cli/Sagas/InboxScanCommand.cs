@@ -108,7 +108,7 @@ internal static class InboxScanCommand
     private static async Task<List<string[]>> ReadAsync(
         NpgsqlConnectionStringBuilder settings, DateTimeOffset since, CancellationToken stop)
     {
-        await using var session = await Session.OpenAsync($"{settings.Host}", settings, createSource: null, stop);
+        await using var session = await DbSession.OpenAsync($"{settings.Host}", settings, createSource: null, stop);
         var database = session.Connection.Database;
         var schemas = await session.ListAsync(
             "SELECT schemaname::text FROM pg_tables WHERE tablename = 'sampan_inbox'");
@@ -118,8 +118,8 @@ internal static class InboxScanCommand
             var found = await session.ListAsync(
                 $"""
                 SELECT concat(to_char(time AT TIME ZONE 'UTC', 'YYYY-MM-DD HH24:MI:SS.US'), '|', saga, '|', step, ' ',
-                    state, ' in ', {Session.Text(schema is "public" ? database : $"{database}.{schema}")})
-                FROM {Session.Name(schema)}.sampan_inbox
+                    state, ' in ', {DbSession.Text(schema is "public" ? database : $"{database}.{schema}")})
+                FROM {DbSession.Name(schema)}.sampan_inbox
                 WHERE saga COLLATE "C" >= '{Guid.CreateVersion7(since).ToString()[..13]}' AND {IsOfSaga}
                 """);
             rows.AddRange(found.Select(row => row.Split('|', 3)));

@@ -21,7 +21,7 @@ internal sealed class BackupOutput(Stream output) : IDisposable
     private byte[] _held = [];
 
     // The current record; its kind is null for the first line.
-    private (RecordKind? Kind, ulong LeftBytes) _record = (null, (ulong)BackupArchive.FirstLine.Length);
+    private (ArchiveRecordKind? Kind, ulong LeftBytes) _record = (null, (ulong)BackupArchive.FirstLine.Length);
 
     /// <summary>The number of bytes that were received.</summary>
     public long LengthBytes { get; private set; }
@@ -62,7 +62,7 @@ internal sealed class BackupOutput(Stream output) : IDisposable
             if (_record.LeftBytes > 0)
             {
                 var kept = _record.Kind is null ? _firstLine
-                    : _record.Kind is RecordKind.Omissions && _omissions.Count < OmissionBytesMax ? _omissions
+                    : _record.Kind is ArchiveRecordKind.Omissions && _omissions.Count < OmissionBytesMax ? _omissions
                     : null;
                 kept?.AddRange(bytes[..count]);
                 _record.LeftBytes -= (ulong)count;
@@ -73,7 +73,7 @@ internal sealed class BackupOutput(Stream output) : IDisposable
                 if (_header.Count == HeaderBytes)
                 {
                     var length = BinaryPrimitives.ReadUInt64LittleEndian([.. _header[1..]]);
-                    _record = ((RecordKind)_header[0], length);
+                    _record = ((ArchiveRecordKind)_header[0], length);
                     _header.Clear();
                 }
             }

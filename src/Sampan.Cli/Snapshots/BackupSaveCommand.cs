@@ -146,7 +146,7 @@ internal static class BackupSaveCommand
             {
                 var messages = new SavedMessages(backup);
                 save.Check(messages.HasAll, messages.Omissions ?? []);
-                note = backup.Find(RecordKind.Etcd) is null ? note : messages.Describe()[0];
+                note = backup.Find(ArchiveRecordKind.Etcd) is null ? note : messages.Describe()[0];
             });
         await Running.WriteLineAsync(output, $"Saved {path}: {Amounts.Bytes(new FileInfo(path).Length)}. {note}");
         if (save.Kept is { } kept)

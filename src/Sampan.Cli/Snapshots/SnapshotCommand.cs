@@ -60,7 +60,7 @@ internal static class SnapshotCommand
             var path = parsed.GetValue(file) ?? string.Empty;
             var failure = DirectoryFailures.Of(path, () =>
             {
-                using var snapshot = BackupFile.Open(new OsFileSystem(), path, parsed.GetValue(isTrusted));
+                using var snapshot = EtcdSnapshotFile.Open(new OsFileSystem(), path, parsed.GetValue(isTrusted));
                 Show(path, snapshot, RestoredState.Read(snapshot), parsed.InvocationConfiguration.Output);
             });
             return failure is null
@@ -70,7 +70,7 @@ internal static class SnapshotCommand
         return command;
     }
 
-    private static void Show(string path, BackupFile file, RestoredState state, TextWriter output)
+    private static void Show(string path, EtcdSnapshotFile file, RestoredState state, TextWriter output)
     {
         var table = Printing.Table("snapshot", string.Empty);
         table.AddTexts("file", path);

@@ -49,7 +49,7 @@ internal static class SnapshotRestoreCommand
                 + "is existing. For a command that runs before each start.",
         };
         Option[] ofSnapshots = [groups, isTrusted];
-        var flags = _names.Concat(isBackup ? [KafkaSettings.SkipOffsets] : [])
+        var flags = _names.Concat(isBackup ? [QueueSettings.SkipOffsets] : [])
             .ToDictionary(name => name, FlagOf, StringComparer.Ordinal);
         var command = isBackup ? Describe("backup", "cluster.backup") : Describe("snapshot", "backup.db");
         command.Add(file);
@@ -111,7 +111,7 @@ internal static class SnapshotRestoreCommand
     private static string RestoreSnapshot(
         MemberRestore restore, string path, string[] groups, long bump, bool isTrusted)
     {
-        using var file = BackupFile.Open(new OsFileSystem(), path, isTrusted);
+        using var file = EtcdSnapshotFile.Open(new OsFileSystem(), path, isTrusted);
         var state = RestoredState.Read(file);
         var keys = state.Keys;
         var identity = restore.Run(state, file.Hash, bump, StoreRestore.Open(new OsFileSystem(), groups));
@@ -160,7 +160,7 @@ internal static class SnapshotRestoreCommand
             var restore = new MemberRestore(new OsFileSystem(), InitialMember.From(settings))
             {
                 RequiresSavedMembers = !from.IsOnce && !IsFlag(settings, "initial-cluster"),
-                SkippedOffsets = KafkaSettings.ReadSkippedOffsets(settings),
+                SkippedOffsets = QueueSettings.ReadSkippedOffsets(settings),
             };
             var (done, failure) = (string.Empty, DirectoryFailures.Of(from.Path, restore.Check));
 

@@ -21,7 +21,7 @@ internal sealed class StateAnalyzer : DiagnosticAnalyzer
         context.RegisterCompilationStartAction(start =>
         {
             var code = new SourceCode(start.Compilation);
-            start.RegisterSymbolAction(type => CommandCheck.Run(code, type), SymbolKind.NamedType);
+            start.RegisterSymbolAction(type => ApplyMethodCheck.Run(code, type), SymbolKind.NamedType);
             start.RegisterSymbolAction(type => ReadCheck.RunOnQuery(code, type), SymbolKind.NamedType);
             start.RegisterOperationAction(call => ReadCheck.RunOnCall(code, call), OperationKind.Invocation);
         });

@@ -72,7 +72,7 @@ internal sealed class RocksDbCursor : IStorageCursor
         {
             nint error = 0;
             Iterator.ReadError(_iterator, ref error);
-            Failures.ThrowIfAny(error, "scan", _folder);
+            RocksErrors.ThrowIfAny(error, "scan", _folder);
         }
 
         return _isOnKey;

@@ -94,7 +94,7 @@ internal sealed class RocksDbStorage : IIngestingStorage
         {
             nint error = 0;
             var opened = Database.Open(settings, folder, ref error);
-            Failures.ThrowIfAny(error, "open", folder);
+            RocksErrors.ThrowIfAny(error, "open", folder);
             return opened;
         });
         return new RocksDbStorage(folder, database, options, sorted);
@@ -123,7 +123,7 @@ internal sealed class RocksDbStorage : IIngestingStorage
             Batch.Destroy(changes);
         }
 
-        Failures.ThrowIfAny(error, "write", _folder);
+        RocksErrors.ThrowIfAny(error, "write", _folder);
     }
 
     /// <inheritdoc/>
@@ -170,7 +170,7 @@ internal sealed class RocksDbStorage : IIngestingStorage
                 ref error);
         }
 
-        Failures.ThrowIfAny(error, "estimate", _folder);
+        RocksErrors.ThrowIfAny(error, "estimate", _folder);
         return (long)size;
     }
 
@@ -182,10 +182,10 @@ internal sealed class RocksDbStorage : IIngestingStorage
     {
         nint error = 0;
         var created = Checkpoints.Create(_database, ref error);
-        Failures.ThrowIfAny(error, "checkpoint", _folder);
+        RocksErrors.ThrowIfAny(error, "checkpoint", _folder);
         using var checkpoint = new NativeObject(created, Checkpoints.Destroy, _database);
         Checkpoints.Save(checkpoint, folder, logBytesForFlush: 0, ref error);
-        Failures.ThrowIfAny(error, "checkpoint", folder);
+        RocksErrors.ThrowIfAny(error, "checkpoint", folder);
     }
 
     /// <summary>
@@ -230,7 +230,7 @@ internal sealed class RocksDbStorage : IIngestingStorage
     {
         nint error = 0;
         Database.Flush(_address, options, ref error);
-        Failures.ThrowIfAny(error, "flush", _folder);
+        RocksErrors.ThrowIfAny(error, "flush", _folder);
     }
 
     private ulong ReadProperty(string name)

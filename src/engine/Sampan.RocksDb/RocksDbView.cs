@@ -35,7 +35,7 @@ internal sealed class RocksDbView : IStorageView
     {
         nint error = 0;
         var found = Database.Get(database, options, key, key.Length, ref error);
-        Failures.ThrowIfAny(error, "read", folder);
+        RocksErrors.ThrowIfAny(error, "read", folder);
         return TryTake(found, out value);
     }
 

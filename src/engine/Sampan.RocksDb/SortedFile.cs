@@ -149,15 +149,15 @@ internal sealed partial class SortedFile(string folder, string settings)
         try
         {
             SortedFiles.Open(writer, _path, ref error);
-            Failures.ThrowIfAny(error, "write", folder);
+            RocksErrors.ThrowIfAny(error, "write", folder);
             foreach (var change in sorted)
             {
                 Add(writer, change, ref error);
-                Failures.ThrowIfAny(error, "write", folder);
+                RocksErrors.ThrowIfAny(error, "write", folder);
             }
 
             SortedFiles.Finish(writer, ref error);
-            Failures.ThrowIfAny(error, "write", folder);
+            RocksErrors.ThrowIfAny(error, "write", folder);
         }
         finally
         {
@@ -176,7 +176,7 @@ internal sealed partial class SortedFile(string folder, string settings)
         SortedFiles.SetReadBytes(options, RocksDbStorage.PartBytes);
         nint error = 0;
         SortedFiles.Ingest(database, [_path], 1, options, ref error);
-        Failures.ThrowIfAny(error, "write", folder);
+        RocksErrors.ThrowIfAny(error, "write", folder);
 
         // It remains if RocksDB has copied it.
         Delete(_path);

@@ -6,7 +6,7 @@ using Sampan.MultiRaft.Abstractions;
 using Sampan.Storage.Identity;
 using Sampan.Storage.Log;
 using Sampan.Storage.Snapshots;
-using FileNames = Sampan.Storage.Log.FileNames;
+using FileNames = Sampan.Storage.Log.LogFileNames;
 
 namespace Sampan.Storage;
 
@@ -23,7 +23,7 @@ internal sealed class LiveFileCheck(IFileSystem files, string dataPath, Incarnat
 
     /// <summary>Returns the checks of the log's segments, except for the newest one.</summary>
     public IEnumerable<(string Path, IEnumerable<int> Steps)> OfLog() => List(StoreDirectory.LogPathOf(dataPath))
-        .Select(path => FileNames.TrySegment(Path.GetFileName(path), out var sequence) ? sequence : 0)
+        .Select(path => LogFileNames.TrySegment(Path.GetFileName(path), out var sequence) ? sequence : 0)
         .Where(sequence => sequence > 0)
         .SkipLast(1)
         .Select(sequence => (PathOf(sequence), CheckSegment(sequence)));
@@ -89,7 +89,7 @@ internal sealed class LiveFileCheck(IFileSystem files, string dataPath, Incarnat
     }
 
     private string PathOf(ulong sequence) =>
-        Path.Combine(StoreDirectory.LogPathOf(dataPath), FileNames.Segment(sequence));
+        Path.Combine(StoreDirectory.LogPathOf(dataPath), LogFileNames.Segment(sequence));
 
     private IEnumerable<string> List(string folder)
     {

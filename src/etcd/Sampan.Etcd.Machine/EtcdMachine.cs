@@ -214,7 +214,7 @@ internal sealed class EtcdMachine : IStateMachine
                 return Txn(txn, bounded.KeysMax, term, isWanted);
             case EtcdCommandKind.Compaction
                 when RequestParsers.TryParse(RequestParsers.Compaction, message, out var compact):
-                var error = RangeReads.ErrorOf(_store.Compact(compact.Revision));
+                var error = RangeRequests.ErrorOf(_store.Compact(compact.Revision));
                 return Result(error, new CompactionResponse(), term);
             case EtcdCommandKind.PublishMember when RequestParsers.TryParse(Member.Parser, message, out var member):
                 _state.Members[member.ID] = member;
@@ -350,7 +350,7 @@ internal sealed class EtcdMachine : IStateMachine
         {
             context.Return(EtcdResults.Error(error));
         }
-        else if (RangeReads.Reach(range, _store, isPastEndless: true) > _options.PageKeysMax)
+        else if (RangeRequests.Reach(range, _store, isPastEndless: true) > _options.PageKeysMax)
         {
             context.Return(new DeferredAnswer(_store.Freeze(), view => RangeOf(range, view, header)));
         }
@@ -387,7 +387,7 @@ internal sealed class EtcdMachine : IStateMachine
 
     private ReadOnlyMemory<byte> RangeOf(RangeRequest range, IMvccReader reader, HeaderValues header)
     {
-        var error = RangeReads.Execute(range, reader, out var answer);
+        var error = RangeRequests.Execute(range, reader, out var answer);
         return error == EtcdError.None
             ? _results.Range(answer, header)
             : EtcdResults.Error(error);
@@ -414,7 +414,7 @@ internal sealed class EtcdMachine : IStateMachine
         };
         return status == MvccStatus.Ok
             ? _results.SizedResponse(response, header)
-            : EtcdResults.Error(RangeReads.ErrorOf(status));
+            : EtcdResults.Error(RangeRequests.ErrorOf(status));
     }
 
     private StatusResponse StatusOf(LogId applied) => new()

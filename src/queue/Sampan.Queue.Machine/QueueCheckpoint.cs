@@ -6,12 +6,12 @@ namespace Sampan.Queue.Machine;
 /// <summary>A prepared checkpoint. The region prepares no other one until <see cref="Write"/> has returned.</summary>
 internal sealed class QueueCheckpoint
 {
-    private readonly Checkpoints _checkpoints;
+    private readonly QueueCheckpoints _checkpoints;
     private readonly FrozenState _state;
     private readonly List<string> _obsolete;
 
     /// <summary>Use <see cref="QueueMachine.PrepareCheckpoint"/>.</summary>
-    public QueueCheckpoint(Checkpoints checkpoints, FrozenState state, List<string> obsolete) =>
+    public QueueCheckpoint(QueueCheckpoints checkpoints, FrozenState state, List<string> obsolete) =>
         (_checkpoints, _state, _obsolete) = (checkpoints, state, obsolete);
 
     /// <summary>

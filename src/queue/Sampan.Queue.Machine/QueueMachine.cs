@@ -23,7 +23,7 @@ internal sealed class QueueMachine : IDurableStateMachine
     private readonly RegionFolder _folder;
     private readonly QueueOptions _options;
     private readonly Action<PartitionId> _changed;
-    private readonly Checkpoints _checkpoints;
+    private readonly QueueCheckpoints _checkpoints;
     private readonly CommandApplier _applier;
     private readonly BatchReader _reader;
 
@@ -46,7 +46,7 @@ internal sealed class QueueMachine : IDurableStateMachine
         folder.SyncNames();
         State = folder.ReadState(out var problem);
         StartProblem = problem;
-        _checkpoints = new Checkpoints(folder, options, State.AppliedIndex);
+        _checkpoints = new QueueCheckpoints(folder, options, State.AppliedIndex);
         _checkpoints.Reset(State);
         _applier = new CommandApplier(State, folder, options, _checkpoints);
         _reader = new BatchReader(State, folder);

@@ -1,14 +1,14 @@
 namespace Sampan.Grpc;
 
 /// <summary>
-/// Reserved bytes of a <see cref="ByteBudget"/>. The first disposal releases them. For one thread at a time.
+/// Reserved bytes of a <see cref="RequestBudget"/>. The first disposal releases them. For one thread at a time.
 /// </summary>
 internal sealed class ByteLease : IDisposable
 {
     private readonly string _connection;
-    private ByteBudget? _budget;
+    private RequestBudget? _budget;
 
-    internal ByteLease(ByteBudget budget, string connection, long bytes)
+    internal ByteLease(RequestBudget budget, string connection, long bytes)
     {
         _budget = budget;
         _connection = connection;

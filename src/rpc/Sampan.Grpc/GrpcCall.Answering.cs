@@ -29,7 +29,7 @@ internal abstract partial class GrpcCall
     internal abstract void CheckPart(in ReadOnlySequence<byte> part);
 
     /// <summary>Creates the reader of a streaming method's messages.</summary>
-    internal abstract MessageReader OpenReader();
+    internal abstract BodyMessageReader OpenReader();
 
     /// <summary>Writes a message to the buffer of the connection.</summary>
     internal abstract void WriteMessage(IMessage message);

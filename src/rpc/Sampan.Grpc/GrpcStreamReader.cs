@@ -10,12 +10,12 @@ namespace Sampan.Grpc;
 internal sealed class GrpcStreamReader<T>
     where T : class, IMessage
 {
-    private readonly MessageReader _reader;
+    private readonly BodyMessageReader _reader;
     private readonly MethodHandler _method;
     private readonly GrpcCall _call;
     private readonly CancellationToken _cancellation;
 
-    internal GrpcStreamReader(MessageReader reader, MethodHandler method, GrpcCall call)
+    internal GrpcStreamReader(BodyMessageReader reader, MethodHandler method, GrpcCall call)
     {
         _reader = reader;
         _method = method;

@@ -59,7 +59,7 @@ public static class SampanBuilderExtensions
         builder.Services.AddHttpClient(check).RemoveAllLoggers();
         builder.Services.AddHealthChecks().Add(new HealthCheckRegistration(
             check,
-            services => new ClusterHealth(cluster, services.GetRequiredService<IHttpClientFactory>()),
+            services => new ClusterHealthCheck(cluster, services.GetRequiredService<IHttpClientFactory>()),
             failureStatus: null,
             tags: null));
         return result.WithHealthCheck(check);

@@ -42,7 +42,7 @@ internal sealed record BackupContents(
 
     /// <summary>Reads etcd's part of a backup; null if there is none.</summary>
     internal static RestoredState? ReadEtcd(BackupArchive backup) =>
-        backup.Find(RecordKind.Etcd) is { } record ? RestoredState.Read(new EtcdPart(backup, record)) : null;
+        backup.Find(ArchiveRecordKind.Etcd) is { } record ? RestoredState.Read(new EtcdPart(backup, record)) : null;
 
     private sealed class EtcdPart(BackupArchive backup, BackupArchive.Place record) : IBackupSource
     {

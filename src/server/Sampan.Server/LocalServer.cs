@@ -33,7 +33,7 @@ public sealed class LocalServer : IAsyncDisposable
     private LocalServer(int port, int kafkaPort, string dataPath, ILoggerFactory logs, string? temporaryFolder = null)
     {
         Endpoint = $"http://127.0.0.1:{port.ToString(CultureInfo.InvariantCulture)}";
-        KafkaAddress = KafkaSettings.Loopback(kafkaPort);
+        KafkaAddress = QueueSettings.Loopback(kafkaPort);
         _logs = logs;
         _temporaryFolder = temporaryFolder;
         var flags = new Dictionary<string, string>(StringComparer.Ordinal)
@@ -41,9 +41,9 @@ public sealed class LocalServer : IAsyncDisposable
             ["name"] = "local",
             ["data-dir"] = dataPath,
             ["listen-client-urls"] = Endpoint,
-            [KafkaSettings.Listen] = KafkaAddress,
+            [QueueSettings.Listen] = KafkaAddress,
             // An application that is written for three members also runs against this one.
-            [KafkaSettings.RequireReplicas] = "false",
+            [QueueSettings.RequireReplicas] = "false",
             // Without other members, no vote can be late, so the cluster can begin sooner.
             ["heartbeat-interval"] = "20",
             ["election-timeout"] = "100",
@@ -76,7 +76,7 @@ public sealed class LocalServer : IAsyncDisposable
         while (true)
         {
             var folder = Directory.CreateTempSubdirectory("sampan-test-").FullName;
-            var ports = KafkaSettings.FindFreePorts(0, 0);
+            var ports = QueueSettings.FindFreePorts(0, 0);
             var server = new LocalServer(ports[0], ports[1], folder, NullLoggerFactory.Instance, folder);
             if (await server.TryStartAsync(cancellation).ConfigureAwait(false))
             {
@@ -109,7 +109,7 @@ public sealed class LocalServer : IAsyncDisposable
         const string Category = "Sampan.LocalServer";
         var logs = LoggerFactory.Create(
             log => log.AddConsole().SetMinimumLevel(LogLevel.Error).AddFilter(Category, LogLevel.Information));
-        var kafkaPort = KafkaSettings.FindFreePorts(port == DefaultPort ? KafkaSettings.DefaultPort : 0)[0];
+        var kafkaPort = QueueSettings.FindFreePorts(port == DefaultPort ? QueueSettings.DefaultPort : 0)[0];
         var server = new LocalServer(port, kafkaPort, dataPath, logs);
         if (!await server.TryStartAsync(cancellation).ConfigureAwait(false))
         {

@@ -72,7 +72,7 @@ internal sealed partial class Log : IStoreLog
     public void WaitingToJoin(string whom, string reason) => Refused(whom, reason);
 
     /// <inheritdoc/>
-    public void Certificates(string? problem) => ClientTls.Tell(_logger, "members", problem);
+    public void Certificates(string? problem) => ClientPortTls.Tell(_logger, "members", problem);
 
     /// <inheritdoc/>
     public void DiskSpace(string? warning)

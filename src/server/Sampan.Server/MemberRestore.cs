@@ -183,7 +183,7 @@ internal sealed class MemberRestore
     // After members were added or removed, their settings have different lists, which would create several clusters.
     private string[] CompareMembers(BackupArchive? backup)
     {
-        var saved = Encoding.UTF8.GetString(backup?.Read(RecordKind.Members) ?? []);
+        var saved = Encoding.UTF8.GetString(backup?.Read(ArchiveRecordKind.Members) ?? []);
         var members = saved.Split(',').ToHashSet(StringComparer.Ordinal);
         if (!members.Contains($"{Member.Self}") || members.SetEquals(Member.Members.Select(one => $"{one}")))
         {

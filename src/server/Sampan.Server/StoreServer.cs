@@ -40,7 +40,7 @@ internal sealed class StoreServer : IAsyncDisposable
     private readonly GrpcHealth _health = new();
     private readonly ClientSockets _clients = new();
     private NameRights? _nameRights;
-    private ClientTls? _tls;
+    private ClientPortTls? _tls;
     private PeerRoundTrips? _roundTrips;
     private WebApplication? _web;
     private WebApplication? _metricsWeb;

@@ -32,7 +32,7 @@ public sealed class KeyRangeCache : IAsyncDisposable
     private readonly Lock _gate = new();
     private EtcdException? _failure;
     private EtcdKeys? _keys;
-    private WatchStream? _watch;
+    private EndpointWatch? _watch;
 
     /// <summary>Creates a cache. The first <see cref="ReadNextAsync"/> reads the range.</summary>
     public KeyRangeCache(EtcdConnection connection, EtcdRange range) =>
@@ -98,7 +98,7 @@ public sealed class KeyRangeCache : IAsyncDisposable
         var keys = before is not null && await IsCurrentHistoryAsync(before, cancellation).ConfigureAwait(false)
             ? before
             : await _connection.ReadAsync(_range, CallLimits.Once, cancellation).ConfigureAwait(false);
-        _watch = await WatchStream.OpenAsync(
+        _watch = await EndpointWatch.OpenAsync(
             _connection, _connection.Endpoints.Current, _range, keys.Revision + 1, cancellation).ConfigureAwait(false);
 
         // Only now, so that a failure before this line loses no difference.
@@ -109,7 +109,7 @@ public sealed class KeyRangeCache : IAsyncDisposable
             : new EtcdUpdate(keys, Differences.Between(before, keys), isReadAgain: before is not null);
     }
 
-    private async Task<EtcdUpdate?> FollowAsync(WatchStream watch, CancellationToken cancellation)
+    private async Task<EtcdUpdate?> FollowAsync(EndpointWatch watch, CancellationToken cancellation)
     {
         var response = await watch.ReadAsync(cancellation).ConfigureAwait(false);
         if (response.Canceled)

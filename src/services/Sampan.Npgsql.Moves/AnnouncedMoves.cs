@@ -94,7 +94,7 @@ internal sealed class AnnouncedMoves(TimeSpan pauseTimeout, TimeProvider time, I
         settings.Database = map.DatabaseOf(shard);
         try
         {
-            var session = await Session.OpenAsync(target, settings, createSource: null, cancellation)
+            var session = await DbSession.OpenAsync(target, settings, createSource: null, cancellation)
                 .ConfigureAwait(false);
             await session.DisposeAsync().ConfigureAwait(false);
             return true;

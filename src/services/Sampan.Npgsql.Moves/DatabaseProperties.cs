@@ -59,9 +59,9 @@ internal static class DatabaseProperties
         var query = Locale.Replace(
             "@libc", target.Version >= 15 ? "'LOCALE_PROVIDER libc'" : "NULL", StringComparison.Ordinal);
         var locale = await servers[source.Server].Session.GetAsync(Fill(query, source, copy)).ConfigureAwait(false);
-        await target.Session.RunAsync($"CREATE DATABASE {Session.Name(copy.Name)} TEMPLATE template0 {locale}")
+        await target.Session.RunAsync($"CREATE DATABASE {DbSession.Name(copy.Name)} TEMPLATE template0 {locale}")
             .ConfigureAwait(false);
-        await target.Session.RunAsync($"REVOKE ALL ON DATABASE {Session.Name(copy.Name)} FROM PUBLIC")
+        await target.Session.RunAsync($"REVOKE ALL ON DATABASE {DbSession.Name(copy.Name)} FROM PUBLIC")
             .ConfigureAwait(false);
         await ApplyAsync(servers, Settings + AreHarmless, source, copy).ConfigureAwait(false);
     }
@@ -88,6 +88,7 @@ internal static class DatabaseProperties
 
     // A name can contain the text of a placeholder, so no inserted text is searched again.
     private static string Fill(string sql, ShardDatabase source, ShardDatabase copy) => string.Join(
-        Session.Text(source.Name),
-        sql.Split("@source").Select(part => part.Replace("@copy", Session.Text(copy.Name), StringComparison.Ordinal)));
+        DbSession.Text(source.Name),
+        sql.Split("@source")
+            .Select(part => part.Replace("@copy", DbSession.Text(copy.Name), StringComparison.Ordinal)));
 }

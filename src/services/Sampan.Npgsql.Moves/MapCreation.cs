@@ -277,7 +277,7 @@ internal sealed class MapCreation(ShardsRun run)
     private async Task CreateAsync(DatabaseServer server, string name)
     {
         var database = new ShardDatabase(server.Name, name, DatabaseState.New, MoveId.Create(run.Time.GetUtcNow()));
-        await server.Session.RunAsync($"CREATE DATABASE {Session.Name(database.Name)}").ConfigureAwait(false);
+        await server.Session.RunAsync($"CREATE DATABASE {DbSession.Name(database.Name)}").ConfigureAwait(false);
         try
         {
             if (Schema is not null)

@@ -188,9 +188,9 @@ internal sealed class MapFollower(FollowOptions options, ClusterAccess cluster, 
         _failure = failure;
     }
 
-    private InstanceRecord Record()
+    private ReleasesInUse Record()
     {
-        var record = new InstanceRecord { Releases = { [_document] = _used } };
+        var record = new ReleasesInUse { Releases = { [_document] = _used } };
         if ((_rejected ?? (_failure is null ? null : new() { Release = _release, Reason = _failure })) is { } rejection)
         {
             record.Rejected[_document] = rejection;

@@ -38,7 +38,7 @@ internal sealed class MapInspection(ShardsRun run, MapServers servers)
         foreach (var server in servers.Answering)
         {
             slots.UnionWith(await server.Session.ListAsync(
-                $"SELECT database::text FROM pg_replication_slots s WHERE {Replication.IsOwnSlot}")
+                $"SELECT database::text FROM pg_replication_slots s WHERE {LogicalReplication.IsOwnSlot}")
                 .ConfigureAwait(false));
         }
 

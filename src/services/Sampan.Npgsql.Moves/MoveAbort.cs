@@ -43,14 +43,14 @@ internal static class MoveAbort
 
         foreach (var copy in copies)
         {
-            var replication = new Replication(servers, copy, run);
+            var replication = new LogicalReplication(servers, copy, run);
             await using var closing = replication.ConfigureAwait(false);
             await replication.DropAsync().ConfigureAwait(false);
         }
 
         foreach (var database in state.Databases.Where(one => one.State == DatabaseState.Out).Append(current))
         {
-            await Replication.RemoveSourceAsync(servers[database.Server], database, run).ConfigureAwait(false);
+            await LogicalReplication.RemoveSourceAsync(servers[database.Server], database, run).ConfigureAwait(false);
         }
 
         await run.Document.PlaceAsync(shard, current.Server, $"shard {shard} is on {current.Server}", run.Cancellation)
@@ -70,7 +70,7 @@ internal static class MoveAbort
 
     private static async Task<ShardDatabase> RenameAsync(ShardsRun run, MapServers servers, ShardDatabase copy)
     {
-        var replication = new Replication(servers, copy, run);
+        var replication = new LogicalReplication(servers, copy, run);
         await using (replication.ConfigureAwait(false))
         {
             await replication.PauseAsync().ConfigureAwait(false);

@@ -49,7 +49,7 @@ internal sealed class MoveChecks(DatabaseServer source, DatabaseServer target, S
             "prepared transactions, so it cannot be renamed; commit them or roll them back"),
         ($"""
         SELECT slot_name::text FROM pg_replication_slots WHERE database = current_database()
-          AND slot_name NOT LIKE '{Replication.Prefix}%' AND slot_name NOT LIKE 'pg\_%\_sync\_%'
+          AND slot_name NOT LIKE '{LogicalReplication.Prefix}%' AND slot_name NOT LIKE 'pg\_%\_sync\_%'
         UNION ALL SELECT subname::text FROM pg_subscription JOIN pg_database d ON d.oid = subdbid
         WHERE d.datname = current_database()
         """,
@@ -129,7 +129,7 @@ internal sealed class MoveChecks(DatabaseServer source, DatabaseServer target, S
     }
 
     /// <summary>Checks the closed database again, because programs can have added what is not replicated.</summary>
-    public async Task RepeatAsync(Session session)
+    public async Task RepeatAsync(DbSession session)
     {
         await CheckContentAsync(session, _online).ConfigureAwait(false);
         ThrowProblems();
@@ -160,7 +160,7 @@ internal sealed class MoveChecks(DatabaseServer source, DatabaseServer target, S
 
         await RequireAsync(
             source,
-            $"(SELECT pg_has_role(datdba, 'USAGE') FROM pg_database WHERE datname = {Session.Text(database.Name)})",
+            $"(SELECT pg_has_role(datdba, 'USAGE') FROM pg_database WHERE datname = {DbSession.Text(database.Name)})",
             $"the role {source.Session.Connection.UserName} does not own {database.Name}; name its owner with "
             + "--connection").ConfigureAwait(false);
     }
@@ -221,7 +221,7 @@ internal sealed class MoveChecks(DatabaseServer source, DatabaseServer target, S
     }
 
     // The subscription needs a slot and a sender, and so does each table that is being copied.
-    private async Task CheckSlotsAsync(Session session)
+    private async Task CheckSlotsAsync(DbSession session)
     {
         var tables = await session.GetAsync($"SELECT count(*)::text FROM ({Tables}) t").ConfigureAwait(false);
         var needed = await target.Session.GetAsync(
@@ -239,7 +239,7 @@ internal sealed class MoveChecks(DatabaseServer source, DatabaseServer target, S
             $"--online needs {needed} free WAL senders; raise max_wal_senders").ConfigureAwait(false);
     }
 
-    private async Task CheckExtensionRightsAsync(Session session)
+    private async Task CheckExtensionRightsAsync(DbSession session)
     {
         // A dump leaves out the extensions that initdb has created.
         var used = await session.ListAsync("SELECT extname::text FROM pg_extension WHERE oid >= 16384")
@@ -280,7 +280,7 @@ internal sealed class MoveChecks(DatabaseServer source, DatabaseServer target, S
         }
     }
 
-    private async Task CheckContentAsync(Session session, (string Query, string Problem)[] conditions)
+    private async Task CheckContentAsync(DbSession session, (string Query, string Problem)[] conditions)
     {
         foreach (var (query, problem) in conditions)
         {
@@ -292,7 +292,7 @@ internal sealed class MoveChecks(DatabaseServer source, DatabaseServer target, S
         }
     }
 
-    private async Task CheckMissingAsync(Session session, string needed, string present, string kind, string remedy)
+    private async Task CheckMissingAsync(DbSession session, string needed, string present, string kind, string remedy)
     {
         List<string> missing =
         [

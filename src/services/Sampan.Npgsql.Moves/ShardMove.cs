@@ -136,7 +136,7 @@ internal sealed class ShardMove(ShardsRun run, ShardMap map, string shard, strin
 
         _hasBegun = true;
         await report.BeginAsync(source.Server, target).ConfigureAwait(false);
-        await Replication.RemoveSourceAsync(servers[source.Server], source, run).ConfigureAwait(false);
+        await LogicalReplication.RemoveSourceAsync(servers[source.Server], source, run).ConfigureAwait(false);
         await DatabaseProperties.CreateAsync(servers, source, copy).ConfigureAwait(false);
         await run.ReachedAsync(MoveStep.CopyCreated).ConfigureAwait(false);
         await CopyAsync(servers, source, copy, isNew: true).ConfigureAwait(false);
@@ -163,14 +163,14 @@ internal sealed class ShardMove(ShardsRun run, ShardMap map, string shard, strin
             return null;
         }
 
-        var replication = new Replication(servers, copy, run);
+        var replication = new LogicalReplication(servers, copy, run);
         await using var closing = replication.ConfigureAwait(false);
         return await replication.CanContinueAsync(source).ConfigureAwait(false) ? copy : null;
     }
 
     private async Task CopyAsync(MapServers servers, ShardDatabase source, ShardDatabase copy, bool isNew)
     {
-        var replication = new Replication(servers, copy, run);
+        var replication = new LogicalReplication(servers, copy, run);
         await using var closing = replication.ConfigureAwait(false);
         var used = isOnline || !isNew ? replication : null;
         long? closedAt = null;
@@ -193,7 +193,7 @@ internal sealed class ShardMove(ShardsRun run, ShardMap map, string shard, strin
             .ConfigureAwait(false);
         await MoveReport.EndAsync(run, shard).ConfigureAwait(false);
         await run.ReachedAsync(MoveStep.Finished).ConfigureAwait(false);
-        await Replication.RemoveSourceAsync(servers[source.Server], source, run).ConfigureAwait(false);
+        await LogicalReplication.RemoveSourceAsync(servers[source.Server], source, run).ConfigureAwait(false);
         if (used is null)
         {
             // A dump has no statistics for the planner.
@@ -210,7 +210,7 @@ internal sealed class ShardMove(ShardsRun run, ShardMap map, string shard, strin
             .ConfigureAwait(false);
     }
 
-    private async Task PrepareAsync(ShardDatabase source, Replication? replication, bool isNew)
+    private async Task PrepareAsync(ShardDatabase source, LogicalReplication? replication, bool isNew)
     {
         if (replication is not null)
         {
@@ -242,7 +242,7 @@ internal sealed class ShardMove(ShardsRun run, ShardMap map, string shard, strin
     }
 
     private async Task CompleteAsync(
-        MapServers servers, ShardDatabase source, ShardDatabase copy, Replication? replication)
+        MapServers servers, ShardDatabase source, ShardDatabase copy, LogicalReplication? replication)
     {
         await Standbys.WaitAsync(servers[source.Server], source, run).ConfigureAwait(false);
         await SayAsync("complete", $"{copy}").ConfigureAwait(false);

@@ -27,7 +27,7 @@ internal static class Standbys
     /// <exception cref="ShardsException">A standby is missing; the message names it.</exception>
     public static async Task WaitAsync(DatabaseServer server, ShardDatabase? closed, ShardsRun run)
     {
-        var position = Session.Text(
+        var position = DbSession.Text(
             await server.Session.GetAsync("SELECT pg_current_wal_flush_lsn()::text").ConfigureAwait(false));
         var hosts = server.Address.Hosts is [_, _, ..] several ? several.ToList() : [];
         var begin = run.Time.GetTimestamp();
@@ -71,7 +71,7 @@ internal static class Standbys
         (settings.Host, settings.Password) = (host, server.Password);
         try
         {
-            var session = await Session.OpenAsync(server.Name, settings, run.CreateSource, run.Cancellation)
+            var session = await DbSession.OpenAsync(server.Name, settings, run.CreateSource, run.Cancellation)
                 .ConfigureAwait(false);
             await using var closing = session.ConfigureAwait(false);
             if (!await session.HoldsAsync("pg_is_in_recovery()").ConfigureAwait(false))

@@ -240,7 +240,7 @@ public sealed partial class ShardedDataSource : IDisposable
         }
     }
 
-    private NpgsqlDataSource Create(Route route)
+    private NpgsqlDataSource Create(ShardRoute route)
     {
         var builder = new NpgsqlDataSourceBuilder(_servers[route.Server]) { Name = $"{route.Database}@{route.Server}" };
         builder.ConnectionStringBuilder.Database = route.Database;

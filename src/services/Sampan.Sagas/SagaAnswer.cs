@@ -37,7 +37,7 @@ public sealed class SagaAnswer : IResult, IRefusal
     public static SagaAnswer DoneWith<TResult>(TResult result)
     {
         ArgumentNullException.ThrowIfNull(result);
-        return DoneWithJson(json => JsonSerializer.Serialize(result, ResultType.JsonOf<TResult>(json)));
+        return DoneWithJson(json => JsonSerializer.Serialize(result, StepResultType.JsonOf<TResult>(json)));
     }
 
     /// <summary>The call has no effect, and never will. The saga undoes its earlier steps.</summary>

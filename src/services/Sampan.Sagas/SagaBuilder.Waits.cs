@@ -27,7 +27,7 @@ public sealed partial class SagaBuilder<T>
         var types = new ConditionalWeakTable<IServiceProvider, JsonTypeInfo<TValue>>();
         _steps[^1] = _steps[^1] with
         {
-            Result = provider => ResultType.Of<TValue>(name, provider),
+            Result = provider => StepResultType.Of<TValue>(name, provider),
             SignalType = typeof(TValue),
             WriteSignal = (provider, value) => JsonElement.Parse(
                 JsonSerializer.SerializeToUtf8Bytes((TValue)value, types.GetValue(provider, SignalTypeOf)),

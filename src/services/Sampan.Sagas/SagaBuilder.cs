@@ -209,7 +209,7 @@ public sealed partial class SagaBuilder<T>
     private SagaBuilder<T> Returning<TResult>() => Change(nameof(Step), step => step with
     {
         Record = step.Record with { Result = true },
-        Result = provider => ResultType.Of<TResult>(step.Record.Name, provider),
+        Result = provider => StepResultType.Of<TResult>(step.Record.Name, provider),
     });
 
     private SagaBuilder<T> Change(string method, Func<StepDefinition, StepDefinition> change)

@@ -41,7 +41,7 @@ public sealed class SagaResults : IEquatable<SagaResults>
         result = default;
         if (Values.TryGetValue(step, out var value))
         {
-            var type = ResultType.JsonOf<TResult>(_json);
+            var type = StepResultType.JsonOf<TResult>(_json);
             result = SagaInput<TResult>.ForResult(step, type).FindLoss(value) is { } loss
                 ? throw new InvalidOperationException($"{loss}.")
                 : value.Deserialize(type);

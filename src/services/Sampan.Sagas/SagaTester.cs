@@ -47,7 +47,7 @@ public sealed class SagaTester : IAsyncDisposable
         ArgumentNullException.ThrowIfNull(configure);
         var services = new ServiceCollection();
         configure(services);
-        var environment = new SagaEnvironment("/sampan", new MemoryStorage(_time), _cluster, _time);
+        var environment = new SagaEnvironment("/sampan", new MemorySagaStorage(_time), _cluster, _time);
         _services = services.AddLogging().AddSingleton<TimeProvider>(_time).AddSingleton(_recorded)
             .AddSingleton(environment with { SkipTimeAsync = SkipAsync })
             .BuildServiceProvider(validateScopes: true);

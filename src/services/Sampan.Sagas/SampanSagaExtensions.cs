@@ -154,13 +154,14 @@ public static class SampanSagaExtensions
     }
 
     /// <summary>Returns how a value is written that must not lose the properties of a derived type.</summary>
-    internal static JsonTypeInfo<T> WholeTypeOf<T>(string subject, IServiceProvider provider) => ResultType.JsonOf<T>(
-        DerivedValues.Watch(TypeOf<T>(provider).Options, DerivedValues.FindLostProperty, (input, loss) =>
-            throw new ArgumentException($"{subject} would lack {loss}", nameof(input))));
+    internal static JsonTypeInfo<T> WholeTypeOf<T>(string subject, IServiceProvider provider) =>
+        StepResultType.JsonOf<T>(
+            DerivedValues.Watch(TypeOf<T>(provider).Options, DerivedValues.FindLostProperty, (input, loss) =>
+                throw new ArgumentException($"{subject} would lack {loss}", nameof(input))));
 
     /// <summary>How the program writes the input as JSON: as its endpoints do.</summary>
     internal static JsonTypeInfo<T> TypeOf<T>(IServiceProvider provider) =>
-        ResultType.JsonOf<T>(ResultType.OptionsOf(provider));
+        StepResultType.JsonOf<T>(StepResultType.OptionsOf(provider));
 
     private static IDisposable? EnterTenant(HttpContext http)
     {

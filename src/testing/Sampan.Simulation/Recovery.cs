@@ -88,7 +88,7 @@ internal sealed class Recovery
     {
         _world.Timeline.RunUntil(_world.Timeline.Now.After(_timeLimit / 2));
         var leaders = _world.Stores.Where(
-            store => store.IsUp && _world.LeadsSome(store) && Membership.CanLose(_world, [.. _world.Away, store]));
+            store => store.IsUp && _world.LeadsSome(store) && DiskLossRules.CanLose(_world, [.. _world.Away, store]));
         if (leaders.OrderByDescending(LeadsHibernating).FirstOrDefault() is { } lost)
         {
             _world.Away = [.. _world.Away, lost];

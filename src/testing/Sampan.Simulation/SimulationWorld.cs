@@ -25,7 +25,7 @@ internal sealed class SimulationWorld
     public SimulationWorld(SimulationOptions options, Prng prng)
     {
         Options = options;
-        Requests = new OpenRequests(this);
+        Requests = new UnansweredRequests(this);
         Shape = new ClusterShape(options, prng.Fork());
         Timeline = new SimulatedTimeline(prng);
         Trace = new SimulationTrace(Timeline);
@@ -95,10 +95,10 @@ internal sealed class SimulationWorld
     public bool HaveFaultsStopped { get; set; }
 
     /// <summary>Requested membership changes.</summary>
-    public List<OpenChange> Changes { get; } = [];
+    public List<RequestedChange> Changes { get; } = [];
 
     /// <summary>Unanswered requests.</summary>
-    public OpenRequests Requests { get; }
+    public UnansweredRequests Requests { get; }
 
     /// <summary>Stores that stay down for good once the faults have stopped.</summary>
     public IReadOnlyCollection<SimulatedStore> Away { get; set; } = [];

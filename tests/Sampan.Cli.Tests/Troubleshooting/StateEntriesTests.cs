@@ -38,14 +38,14 @@ public sealed class StateEntriesTests : IDisposable
         }
 
         var options = TestStore.OptionsOf(3, _folder);
-        using var file = BackupFile.Open(new OsFileSystem(), backup, isTrusted: false);
+        using var file = EtcdSnapshotFile.Open(new OsFileSystem(), backup, isTrusted: false);
         var hash = file.Hash;
         Restore(options[0], file, hash);
         Restore(options[1], file, hash);
         var bytes = await File.ReadAllBytesAsync(backup);
         bytes[bytes.AsSpan().IndexOf("kept"u8)] ^= 1;
         await File.WriteAllBytesAsync(backup + ".changed", bytes);
-        using var changed = BackupFile.Open(new OsFileSystem(), backup + ".changed", isTrusted: true);
+        using var changed = EtcdSnapshotFile.Open(new OsFileSystem(), backup + ".changed", isTrusted: true);
         Restore(options[2], changed, hash);
 
         var stores = new List<TestStore>();
@@ -160,7 +160,7 @@ public sealed class StateEntriesTests : IDisposable
         await put;
     }
 
-    private static void Restore(ServerOptions options, BackupFile file, byte[] hash)
+    private static void Restore(ServerOptions options, EtcdSnapshotFile file, byte[] hash)
     {
         var nothing = new Dictionary<string, string>(StringComparer.Ordinal);
         var flags = new Dictionary<string, string>(StringComparer.Ordinal)

@@ -57,7 +57,7 @@ internal static class KafkaTargets
 
             try
             {
-                _ = BatchReader.Read(bytes).Count();
+                _ = BatchMessageReader.Read(bytes).Count();
                 return () => [];
             }
             catch (InvalidDataException) when (RecordBatch.Compression(bytes) != 0)

@@ -135,7 +135,7 @@ internal static class LogTargets
     private static Func<byte[]>? Replay(byte[] body, HeaderKind kind)
     {
         var count = 0;
-        for (var reader = new RecordReader(body); reader.TryNext(out _);)
+        for (var reader = new LogRecordReader(body); reader.TryNext(out _);)
         {
             count++;
         }

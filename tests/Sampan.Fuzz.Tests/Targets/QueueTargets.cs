@@ -71,7 +71,8 @@ internal static class QueueTargets
         Decode = records =>
         {
             var files = new SimulatedFileSystem(new Prng(1));
-            byte[] bytes = [.. BackupArchive.FirstLine, .. Record(RecordKind.Time, [1, .. new byte[7]]), .. records];
+            byte[] bytes =
+                [.. BackupArchive.FirstLine, .. Record(ArchiveRecordKind.Time, [1, .. new byte[7]]), .. records];
             using (var file = files.Open("/backup", FileOpenMode.CreateNew))
             {
                 file.Write(0, [.. bytes, .. SHA256.HashData(bytes)]);
@@ -93,18 +94,18 @@ internal static class QueueTargets
         Seeds = () =>
         [
             [
-                .. Record(RecordKind.Messages, [.. SavedMessages.EncodePlace("7-0-1-1", 0), .. new byte[100]]),
-                .. Record(RecordKind.Partition, StateAfter(Commands().Last())),
+                .. Record(ArchiveRecordKind.Messages, [.. SavedMessages.EncodePlace("7-0-1-1", 0), .. new byte[100]]),
+                .. Record(ArchiveRecordKind.Partition, StateAfter(Commands().Last())),
             ],
-            Record(RecordKind.Offsets, new SavedGroup("g", [new("t", [new(0, 1, "")])]).Encode()),
-            Record(RecordKind.Omissions, "t: reason\n"u8),
+            Record(ArchiveRecordKind.Offsets, new SavedGroup("g", [new("t", [new(0, 1, "")])]).Encode()),
+            Record(ArchiveRecordKind.Omissions, "t: reason\n"u8),
         ],
         FixedBytes = 16 << 20,
     };
 
     private static PartitionId Id => new(7, 0);
 
-    private static byte[] Record(RecordKind kind, ReadOnlySpan<byte> bytes) =>
+    private static byte[] Record(ArchiveRecordKind kind, ReadOnlySpan<byte> bytes) =>
         [.. BackupArchive.HeaderOf(kind, bytes.Length), .. bytes];
 
     private static IEnumerable<byte[]> Commands() =>

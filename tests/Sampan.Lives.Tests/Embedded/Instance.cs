@@ -112,7 +112,7 @@ internal sealed class Instance(World world, ulong id)
     public string? FindProblem()
     {
         HealthCheckResult health = default;
-        return Call(async store => health = await new StoreHealth(store).CheckHealthAsync(new()))
+        return Call(async store => health = await new StoreHealthCheck(store).CheckHealthAsync(new()))
             ?? (health.Status == HealthStatus.Healthy
                 ? Running?.Guards.Problems.FirstOrDefault().Text
                 : $"store {id} is {health.Status}: {health.Description}");

@@ -61,7 +61,7 @@ internal sealed class EpochReader(Messages messages, string topic)
             _messageEpoch = System.Buffers.Binary.BinaryPrimitives.ReadInt32BigEndian(rest.Span[12..]);
             Assert.InRange(_messageEpoch, 0, LeaderEpoch);
             var batch = rest[..(int)RecordBatch.SizeBytes(rest.Span)];
-            Received.AddRange(BatchReader.Read(batch).Select(one => one.Offset));
+            Received.AddRange(BatchMessageReader.Read(batch).Select(one => one.Offset));
             Position = Received[^1] + 1;
         }
 

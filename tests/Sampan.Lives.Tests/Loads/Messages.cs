@@ -19,7 +19,7 @@ internal sealed class Messages(World world, Cluster cluster, string topic, int p
     private int _disastersOfEnds;
 
     // Null if offsets jump.
-    private long? Skipped => KafkaSettings.ReadSkippedOffsets(
+    private long? Skipped => QueueSettings.ReadSkippedOffsets(
         Settings.Gather(cluster.Flags, new Dictionary<string, string>(StringComparer.Ordinal), null));
 
     public static void Require(KafkaReader response, KafkaError tolerated = KafkaError.None)
@@ -95,7 +95,7 @@ internal sealed class Messages(World world, Cluster cluster, string topic, int p
                 Assert.True(RecordBatch.Count(rest.Span) > 0, $"{topic}-{partition} has an empty batch at {offset}.");
                 for (; !rest.IsEmpty; rest = rest[(int)RecordBatch.SizeBytes(rest.Span)..])
                 {
-                    foreach (var message in BatchReader.Read(rest[..(int)RecordBatch.SizeBytes(rest.Span)]))
+                    foreach (var message in BatchMessageReader.Read(rest[..(int)RecordBatch.SizeBytes(rest.Span)]))
                     {
                         Assert.False(isDense && message.Offset > offset++, $"{topic}-{partition} has a gap.");
                         found.Add(message);

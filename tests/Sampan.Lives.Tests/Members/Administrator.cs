@@ -240,7 +240,7 @@ internal sealed class Administrator(World world)
                 var restore = new MemberRestore(machine, InitialMember.From(node.Settings))
                 {
                     RequiresSavedMembers = true,
-                    SkippedOffsets = KafkaSettings.ReadSkippedOffsets(node.Settings),
+                    SkippedOffsets = QueueSettings.ReadSkippedOffsets(node.Settings),
                 };
                 var failure = Record.Exception(() => restore.Run("/backup", MemberRestore.ToClock));
                 Assert.True(failure?.Message.StartsWith(Node.Peers, StringComparison.Ordinal) != false, $"{failure}");

@@ -36,7 +36,7 @@ internal static class SmallMember
             QueueFileBytes = 64 * 1024,
 
             // The entries of the queue are divided among many regions.
-            CompactionMarginEntries = given.ContainsKey(KafkaSettings.Listen) ? 20UL : 250,
+            CompactionMarginEntries = given.ContainsKey(QueueSettings.Listen) ? 20UL : 250,
         };
         using var logs = LoggerFactory.Create(logging => logging
             .AddFilter("Microsoft", LogLevel.Warning)

@@ -23,12 +23,12 @@ internal sealed class AppendedLists
     /// <summary>Runs a transaction of two to four steps. Any thread.</summary>
     public Task UseAsync(KeyValueStore store, Prng prng)
     {
-        var steps = new TransactionStep[prng.NextBetween(2, 4)];
+        var steps = new HistoryStep[prng.NextBetween(2, 4)];
         for (var i = 0; i < steps.Length; i++)
         {
             var number = Interlocked.Increment(ref _steps);
             var key = KeyOf(prng.NextBelow(Lists), number / StepsPerGeneration);
-            steps[i] = prng.Chance(1, 2) ? TransactionStep.Append(key, number) : TransactionStep.ReadList(key, null);
+            steps[i] = prng.Chance(1, 2) ? HistoryStep.Append(key, number) : HistoryStep.ReadList(key, null);
         }
 
         return RunAsync(store, steps, isInteractive: prng.Chance(1, 2));
@@ -40,7 +40,7 @@ internal sealed class AppendedLists
         for (var generation = 0; generation <= _steps / StepsPerGeneration; generation++)
         {
             var keys = Enumerable.Range(0, Lists).Select(list => KeyOf(list, generation));
-            await RunAsync(store, [.. keys.Select(key => TransactionStep.ReadList(key, null))], isInteractive: false);
+            await RunAsync(store, [.. keys.Select(key => HistoryStep.ReadList(key, null))], isInteractive: false);
         }
 
         lock (_gate)
@@ -55,16 +55,16 @@ internal sealed class AppendedLists
     private static string KeyOf(int list, int generation) =>
         $"{RegionWriters.KeyOf(list * RegionWriters.Keys / Lists)}/list{generation}";
 
-    private static KeyWrite WriteOf(TransactionStep step) => step.Value is { } element
+    private static KeyWrite WriteOf(HistoryStep step) => step.Value is { } element
         ? KeyWrite.Append(step.Key, $"{element} ")
         : KeyWrite.Check(step.Key).ReturnPrevious();
 
-    private static TransactionStep Complete(TransactionStep step, KeyValue? found) => step.Value is not null
+    private static HistoryStep Complete(HistoryStep step, KeyValue? found) => step.Value is not null
         ? step
-        : TransactionStep.ReadList(step.Key, $"{found?.Value}".Split(' ', StringSplitOptions.RemoveEmptyEntries)
+        : HistoryStep.ReadList(step.Key, $"{found?.Value}".Split(' ', StringSplitOptions.RemoveEmptyEntries)
             .Select(element => long.Parse(element, CultureInfo.InvariantCulture)));
 
-    private static async Task<IReadOnlyList<KeyValue?>> InteractAsync(KeyTransaction keys, TransactionStep[] steps)
+    private static async Task<IReadOnlyList<KeyValue?>> InteractAsync(KeyTransaction keys, HistoryStep[] steps)
     {
         var found = new KeyValue?[steps.Length];
         foreach (var (i, step) in steps.Index())
@@ -82,7 +82,7 @@ internal sealed class AppendedLists
         return found;
     }
 
-    private async Task RunAsync(KeyValueStore store, TransactionStep[] steps, bool isInteractive)
+    private async Task RunAsync(KeyValueStore store, HistoryStep[] steps, bool isInteractive)
     {
         OperationId id;
         lock (_gate)

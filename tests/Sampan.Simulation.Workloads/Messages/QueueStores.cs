@@ -89,7 +89,7 @@ internal sealed class QueueStores
         var store = _world.Stores[_prng.NextBelow(_world.Stores.Count)];
         if (_world is { Shape.DamagesDisks: true, HaveFaultsStopped: false }
             && Find(store, _world.AnyGroup(_prng)) is { Process.IsIdle: true } region
-            && Membership.CanLose(_world, [store]) && region.Process.TryDamage())
+            && DiskLossRules.CanLose(_world, [store]) && region.Process.TryDamage())
         {
             _world.Trace.Add(store.Id, "has a damaged file of the queue");
         }
@@ -116,7 +116,7 @@ internal sealed class QueueStores
     private void PlanLoss(StoreId id) => _world.PlanAfter(_prng.NextBelow(TimeSpan.FromMilliseconds(20)), () =>
     {
         if (!_world.HaveFaultsStopped && _world.StoreOf(id) is { IsDamaged: false, Process.IsAlive: true } store
-            && Membership.CanLose(_world, [store]))
+            && DiskLossRules.CanLose(_world, [store]))
         {
             _processes[id].LoseFiles();
         }

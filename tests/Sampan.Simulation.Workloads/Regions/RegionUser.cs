@@ -188,10 +188,10 @@ internal sealed class RegionUser(KeyValueStore store, RegionHistory history, Prn
 
     private async Task ReadListAsync(string key)
     {
-        var call = history.Lists.Invoke(_number, new Transaction(TransactionStep.ReadList(key, elements: null)));
+        var call = history.Lists.Invoke(_number, new Transaction(HistoryStep.ReadList(key, elements: null)));
         if (await TryAsync(
             store.GetAsync(key),
-            found => history.Lists.Complete(call, new Transaction(TransactionStep.ReadList(key, Elements(found)))))
+            found => history.Lists.Complete(call, new Transaction(HistoryStep.ReadList(key, Elements(found)))))
             .ConfigureAwait(false) != true)
         {
             history.Lists.Fail(call);
@@ -211,7 +211,7 @@ internal sealed class RegionUser(KeyValueStore store, RegionHistory history, Prn
         var elements = keys.Select(_ => (((long)_number) << 20) + ++_last).ToArray();
         var steps = keys.SelectMany((key, i) => new[]
         {
-            TransactionStep.ReadList(key, elements: null), TransactionStep.Append(key, elements[i]),
+            HistoryStep.ReadList(key, elements: null), HistoryStep.Append(key, elements[i]),
         });
         var call = history.Lists.Invoke(_number, new Transaction(steps));
         var isDone = await TryAsync(
@@ -219,7 +219,7 @@ internal sealed class RegionUser(KeyValueStore store, RegionHistory history, Prn
                 (key, i) => KeyWrite.Append(key, $"{elements[i]};").ReturnPrevious())]),
             result => history.Lists.Complete(call, new Transaction(keys.SelectMany((key, i) => new[]
             {
-                TransactionStep.ReadList(key, Elements(result.Previous[i])), TransactionStep.Append(key, elements[i]),
+                HistoryStep.ReadList(key, Elements(result.Previous[i])), HistoryStep.Append(key, elements[i]),
             })))).ConfigureAwait(false);
         if (isDone == false)
         {

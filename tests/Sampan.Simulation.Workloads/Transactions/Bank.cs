@@ -61,8 +61,8 @@ internal sealed class Bank(RegionHistory history)
     {
         var number = Calls.Count;
         var call = Calls.Invoke(history.NextProcess(), new Transaction(
-            reads.Select(key => TransactionStep.ReadList(key, elements: null))
-                .Concat(appends.Select(key => TransactionStep.Append(key, number)))));
+            reads.Select(key => HistoryStep.ReadList(key, elements: null))
+                .Concat(appends.Select(key => HistoryStep.Append(key, number)))));
         string[] lists = [.. appends.Where(key => !IsMark(key))];
         _entries.AddRange(lists.Length > 0 ? [new Entry(call, lists, transfer)] : []);
         return call;
@@ -89,15 +89,15 @@ internal sealed class Bank(RegionHistory history)
     public void BeginLease(string key)
     {
         _leases.Add(key);
-        Calls.Invoke(history.NextProcess(), new Transaction(TransactionStep.Append(key, 0)));
+        Calls.Invoke(history.NextProcess(), new Transaction(HistoryStep.Append(key, 0)));
     }
 
     /// <summary>Records the success of a call, with the values that it has read.</summary>
     public void Complete(OperationId call, Func<string, string?> valueOf) => Calls.Complete(call, new Transaction(
         Calls[call].Input.Steps.Select(step => step.Action == TransactionAction.Append ? step
             : Lists.Contains(step.Key, StringComparer.Ordinal) || IsMark(step.Key)
-                ? TransactionStep.ReadList(step.Key, ElementsOf(valueOf(step.Key)))
-            : TransactionStep.ReadList(step.Key, valueOf(step.Key) is null ? [0] : []))));
+                ? HistoryStep.ReadList(step.Key, ElementsOf(valueOf(step.Key)))
+            : HistoryStep.ReadList(step.Key, valueOf(step.Key) is null ? [0] : []))));
 
     /// <summary>Completes a call that has read all lists and accounts, and compares them with the books.</summary>
     public void Audit(string reader, OperationId call, Func<string, string?> valueOf)

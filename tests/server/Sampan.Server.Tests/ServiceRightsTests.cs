@@ -96,8 +96,8 @@ public sealed class ServiceRightsTests
         var other = new AuthRole("other", ofOther is null ? [] : [Allow(ofOther)]);
         var prefixes = name.PrefixesIn("/sampan");
 
-        var granted = ClaimRules.Grant(ClaimOf(name), [role, other], hasKeys ? prefixes : [], isEnabled: true);
-        var earlier = ClaimRules.Grant(ClaimOf(name), [role, other], hasKeys ? prefixes : [], isEnabled: false);
+        var granted = NameClaimRules.Grant(ClaimOf(name), [role, other], hasKeys ? prefixes : [], isEnabled: true);
+        var earlier = NameClaimRules.Grant(ClaimOf(name), [role, other], hasKeys ? prefixes : [], isEnabled: false);
 
         var all = prefixes.Select(Allow).ToList();
         if (name.Kind is DeclaredName.Scheduler)
@@ -115,7 +115,7 @@ public sealed class ServiceRightsTests
         var role = RoleOf(_plain).With(Allow("/sampan/sagas/salary/"));
         var other = new AuthRole("other", [Allow("/sampan/kv//sampan/sagas/salary/")]);
 
-        var granted = ClaimRules.Grant(
+        var granted = NameClaimRules.Grant(
             ClaimOf(new(DeclaredName.Saga, "salary")), [role, other], ["/sampan/sagas/salary/"], isEnabled: true);
 
         Assert.Equal([Allow("/sampan/kv//sampan/sagas/salary/")], granted);
@@ -128,7 +128,8 @@ public sealed class ServiceRightsTests
     {
         var role = RoleOf(_plain).With(Allow("/sampan/locks/invoices/"));
 
-        var granted = ClaimRules.Grant(ClaimOf(new(DeclaredName.Lock, "invoices")), [role], [stored], isEnabled: true);
+        var granted = NameClaimRules.Grant(
+            ClaimOf(new(DeclaredName.Lock, "invoices")), [role], [stored], isEnabled: true);
 
         Assert.Equal(isGranted ? [Allow("/sampan/locks/invoices:")] : [], granted);
     }
@@ -140,7 +141,7 @@ public sealed class ServiceRightsTests
     {
         var other = RoleOf(new(service, "/sampan") { TopicPrefix = "test-", Sagas = ["salary"] });
 
-        var granted = ClaimRules.Grant(
+        var granted = NameClaimRules.Grant(
             ClaimOf(new(DeclaredName.Saga, "salary")), [RoleOf(_plain), other], [], isEnabled: true);
 
         Assert.Equal(isGranted, granted.Count > 0);
@@ -164,10 +165,11 @@ public sealed class ServiceRightsTests
     public void Claims_count_only_in_granted_roots_and_cannot_grow_a_role_forever()
     {
         var role = RoleOf(_plain with { Root = "/staging", Keys = ["claims/pay/"], User = "a/b" });
-        var full = new AuthRole("pay", [.. Enumerable.Range(0, ClaimRules.PermissionsMax).Select(i => Allow($"{i}/"))]);
+        var full = new AuthRole(
+            "pay", [.. Enumerable.Range(0, NameClaimRules.PermissionsMax).Select(i => Allow($"{i}/"))]);
 
-        Assert.Equal([("/staging", "pay"), ("/staging", "@a%2Fb")], ClaimRules.ClaimantsOf(role));
-        Assert.Empty(ClaimRules.Grant(ClaimOf(new(DeclaredName.Saga, "salary")), [full], [], isEnabled: true));
+        Assert.Equal([("/staging", "pay"), ("/staging", "@a%2Fb")], NameClaimRules.ClaimantsOf(role));
+        Assert.Empty(NameClaimRules.Grant(ClaimOf(new(DeclaredName.Saga, "salary")), [full], [], isEnabled: true));
     }
 
     private static Claim ClaimOf(DeclaredName name) => new("pay", "/sampan", "pay", name);
@@ -177,7 +179,7 @@ public sealed class ServiceRightsTests
     private static Permission Allow(string prefix) => new()
     {
         Key = ByteString.CopyFromUtf8(prefix),
-        RangeEnd = ByteString.CopyFrom(ClaimRules.RangeOf(prefix).End.Span),
+        RangeEnd = ByteString.CopyFrom(NameClaimRules.RangeOf(prefix).End.Span),
         PermType = Readwrite,
     };
 

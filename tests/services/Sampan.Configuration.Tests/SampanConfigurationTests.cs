@@ -498,8 +498,8 @@ public sealed class SampanConfigurationTests(SharedClusters clusters) : IDisposa
     }
 
     // The record of an instance follows its values. The watch ends the wait.
-    private static async Task<IReadOnlyList<InstanceStatus>> InstancesAsync(
-        EtcdConnection connection, string document, Func<IReadOnlyList<InstanceStatus>, bool> isExpected)
+    private static async Task<IReadOnlyList<InstanceReleases>> InstancesAsync(
+        EtcdConnection connection, string document, Func<IReadOnlyList<InstanceReleases>, bool> isExpected)
     {
         await using var cache = new KeyRangeCache(connection, EtcdRange.Prefix($"/sampan/applied/{document}/"));
         while (true)

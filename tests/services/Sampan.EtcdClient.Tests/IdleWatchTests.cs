@@ -23,7 +23,7 @@ public sealed class IdleWatchTests
         var next = watch.ReadAsync(stop.Token);
         for (var i = 0; i < 3; i++)
         {
-            var silence = _time.ElapseAsync(WatchStream.Silence);
+            var silence = _time.ElapseAsync(EndpointWatch.Silence);
             Assert.Same(silence, await Task.WhenAny(next, silence));
         }
 
@@ -40,15 +40,15 @@ public sealed class IdleWatchTests
         using var connection = Connect(await server.StartAsync());
         await using var watch = await OpenAsync(connection);
         var next = watch.ReadAsync(default);
-        await _time.ElapseAsync(WatchStream.Silence);
+        await _time.ElapseAsync(EndpointWatch.Silence);
         await server.ProgressRequested;
-        await _time.ElapseAsync(WatchStream.AnswerTimeout);
+        await _time.ElapseAsync(EndpointWatch.AnswerTimeout);
         var failure = await Assert.ThrowsAsync<RpcException>(() => next);
         Assert.EndsWith("does not answer", failure.Status.Detail, StringComparison.Ordinal);
     }
 
-    private static Task<WatchStream> OpenAsync(EtcdConnection connection) =>
-        WatchStream.OpenAsync(connection, connection.Endpoints.Current, EtcdRange.Key("a"), StartRevision, default);
+    private static Task<EndpointWatch> OpenAsync(EtcdConnection connection) =>
+        EndpointWatch.OpenAsync(connection, connection.Endpoints.Current, EtcdRange.Key("a"), StartRevision, default);
 
     private EtcdConnection Connect(string url) =>
         new(new EtcdClientOptions { Endpoints = { url } }, _time, NullLogger.Instance);

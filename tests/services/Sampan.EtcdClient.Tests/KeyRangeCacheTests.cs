@@ -113,8 +113,8 @@ public sealed class KeyRangeCacheTests(SharedClusters clusters) : IClassFixture<
 
         // A member that answers keeps its connection.
         var next = cache.ReadNextAsync(default);
-        await time.ElapseAsync(WatchStream.Silence);
-        await time.ElapseAsync(WatchStream.Silence);
+        await time.ElapseAsync(EndpointWatch.Silence);
+        await time.ElapseAsync(EndpointWatch.Silence);
         await cluster.PutAsync("silent/a", "1");
         Assert.Equal(["silent/a: -> 1"], TextOf(await next));
         Assert.Null(cache.Failure);
@@ -122,8 +122,8 @@ public sealed class KeyRangeCacheTests(SharedClusters clusters) : IClassFixture<
         link.Silence();
         next = cache.ReadNextAsync(default);
         await cluster.PutAsync("silent/a", "2");
-        await time.ElapseAsync(WatchStream.Silence);
-        await time.ElapseAsync(WatchStream.AnswerTimeout);
+        await time.ElapseAsync(EndpointWatch.Silence);
+        await time.ElapseAsync(EndpointWatch.AnswerTimeout);
         Assert.Equal(["silent/a: 1 -> 2"], TextOf(await next));
     }
 

@@ -25,7 +25,7 @@ public sealed class BacklogTests
         var table = new OutboxTable(database, transaction: null, default);
         var earlier = Enumerable.Range(0, 600).Select(i => Create(topic, $"k{i % keys}", $"{i}")).ToList();
         await table.InsertAsync([.. earlier, Create("orders", "ann", "last")], schema: null);
-        var (repaired, sent) = (new TaskCompletionSource(), new List<OutboxRow>());
+        var (repaired, sent) = (new TaskCompletionSource(), new List<SqlOutboxRow>());
         var backlog = new Backlog(
             Targets.Each(message => message.Key is "ann" || behavior is "works" ? Task.CompletedTask
                 : behavior is "hangs" || repaired.Task.IsCompleted ? repaired.Task

@@ -91,9 +91,9 @@ public sealed class BackupTests : IDisposable
             System.IO.File.Copy(Path.Combine(etcd.DataPath, "0", "member", "snap", "db"), copy);
         }
 
-        Assert.Throws<StorageDamagedException>(() => BackupFile.Open(new OsFileSystem(), copy, isTrusted: false));
-        using var plain = BackupFile.Open(new OsFileSystem(), copy, isTrusted: true);
-        using var saved = BackupFile.Open(new OsFileSystem(), File, isTrusted: false);
+        Assert.Throws<StorageDamagedException>(() => EtcdSnapshotFile.Open(new OsFileSystem(), copy, isTrusted: false));
+        using var plain = EtcdSnapshotFile.Open(new OsFileSystem(), copy, isTrusted: true);
+        using var saved = EtcdSnapshotFile.Open(new OsFileSystem(), File, isTrusted: false);
         Assert.Equal((6, 2), (RestoredState.Read(saved).Revision, RestoredState.Read(plain).Users));
         await using var cluster = await LocalCluster.StartAsync(snapshot: saved);
         var all = string.Join(',', cluster.Endpoints);

@@ -32,7 +32,7 @@ internal sealed class LocalCluster : IAsyncDisposable
         TestAuthority? authority = null,
         int members = 3,
         bool hasPage = false,
-        BackupFile? snapshot = null,
+        EtcdSnapshotFile? snapshot = null,
         params (string Name, string Value)[] more)
     {
         var scheme = authority is null ? "http" : "https";

@@ -182,7 +182,7 @@ public sealed class DataSourceTests(Site site)
     private DocumentPublisher Publisher(TestMap map) => new(site.Cluster, ShardMap.DocumentOf(map.Name), "test", _time);
 
     // Waits until the only program uses or has rejected a release.
-    private async Task<InstanceStatus> WaitForAsync(TestMap map, int release)
+    private async Task<InstanceReleases> WaitForAsync(TestMap map, int release)
     {
         var reader = new DocumentReader(site.Cluster, ShardMap.DocumentOf(map.Name));
         while (true)

@@ -24,7 +24,9 @@ internal sealed class StateMembers
 
         return new Value
         {
-            Origin = _canChange.GetOrAdd(type, key => CanChange(key, [])) ? Origin.MutableState : Origin.State,
+            Origin = _canChange.GetOrAdd(type, key => CanChange(key, []))
+                ? ObjectOrigin.MutableState
+                : ObjectOrigin.State,
         };
     }
 

@@ -12,7 +12,7 @@ internal sealed class Analysis(SourceCode code, Purpose purpose, Findings findin
     private const int DepthMax = 32;
     private const int BlocksMax = 50_000;
 
-    private readonly Dictionary<(Function, Point, SyntaxNode?), CallResult> _results = [];
+    private readonly Dictionary<(Function, Point, SyntaxNode?), CallExits> _results = [];
     private readonly List<Function> _running = [];
     private int _blocks;
 
@@ -25,7 +25,7 @@ internal sealed class Analysis(SourceCode code, Purpose purpose, Findings findin
     public Conditions Conditions { get; } = new(isEnabled: purpose == Purpose.Refusals);
 
     /// <summary>Runs a function whose first parameter is the state.</summary>
-    public CallResult Run(Function function, Value self, Value state)
+    public CallExits Run(Function function, Value self, Value state)
     {
         state = state.From(Conditions.State);
         var variables = Slots.Empty.With(Slot.This, self);
@@ -38,7 +38,7 @@ internal sealed class Analysis(SourceCode code, Purpose purpose, Findings findin
     }
 
     /// <summary>Runs a function. The checks of the result may lack those of the start.</summary>
-    public CallResult Call(Function function, Point start, SyntaxNode? site)
+    public CallExits Call(Function function, Point start, SyntaxNode? site)
     {
         // Earlier checks matter only for conditions after a change. Without them, far more calls are equal.
         if (start.State is { IsChanged: true, IsInDoubt: false })
@@ -72,7 +72,7 @@ internal sealed class Analysis(SourceCode code, Purpose purpose, Findings findin
     }
 
     // Runs a function, unless it has already run with the same arguments.
-    private CallResult Remember(Function function, Point start, SyntaxNode? site)
+    private CallExits Remember(Function function, Point start, SyntaxNode? site)
     {
         if (_results.TryGetValue((function, start, site), out var result))
         {
@@ -81,7 +81,7 @@ internal sealed class Analysis(SourceCode code, Purpose purpose, Findings findin
 
         if (_running.Count == DepthMax || _running.Contains(function))
         {
-            result = new CallResult();
+            result = new CallExits();
             result.Add(start with { Variables = Slots.Empty.With(Slot.Result, Value.Unknown.From(Conditions.Doubt)) });
             return result;
         }

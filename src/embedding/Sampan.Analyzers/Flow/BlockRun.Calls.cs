@@ -128,7 +128,7 @@ internal sealed partial class BlockRun
             return CallLibrary(operation, method, receiver, arguments, instance);
         }
 
-        var result = new CallResult();
+        var result = new CallExits();
         foreach (var callee in callees)
         {
             var owner = callee.Symbol.ContainingType;
@@ -147,12 +147,12 @@ internal sealed partial class BlockRun
         return Finish(operation, callees, end, [.. arguments, receiver]);
     }
 
-    private CallResult Enter(IOperation operation, Function callee, Slots variables) => _hasThrown
-        ? new CallResult()
+    private CallExits Enter(IOperation operation, Function callee, Slots variables) => _hasThrown
+        ? new CallExits()
         : analysis.Call(callee, new Point(_state.ForOtherFunction(), variables), SiteOf(operation));
 
     // Continues this path after a call, and returns the last variables of the callee.
-    private Slots Continue(IOperation operation, CallResult result)
+    private Slots Continue(IOperation operation, CallExits result)
     {
         foreach (var refusal in result.Refusals)
         {

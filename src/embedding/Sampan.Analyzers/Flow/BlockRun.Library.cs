@@ -14,7 +14,7 @@ internal sealed partial class BlockRun
         ImmutableArray<Value> arguments,
         IOperation? instance)
     {
-        var outlivesCommand = receiver.Origin == Origin.Outside
+        var outlivesCommand = receiver.Origin == ObjectOrigin.Outside
             || (receiver.Type is null && instance is IMemberReferenceOperation held && !_members.IsStored(held.Member));
 
         // The application's own TimeProvider or Random can be deterministic.

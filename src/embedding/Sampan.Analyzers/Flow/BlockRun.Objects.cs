@@ -22,7 +22,7 @@ internal sealed partial class BlockRun
         }
 
         // The analysis does not know the contents of a new object well enough to judge a condition about them.
-        var canChange = _members.ValueOf(type).Origin == Origin.MutableState;
+        var canChange = _members.ValueOf(type).Origin == ObjectOrigin.MutableState;
         created = created.From(canChange ? _conditions.Doubt : 0);
         return created with { Parts = Construct(creation, constructor, created, arguments).Parts };
     }

@@ -134,7 +134,7 @@ internal sealed partial class BlockRun
             return IsStored(member) ? _members.ValueOf(type).From(sources) : Doubtful;
         }
 
-        return (owner.Origin == Origin.Outside ? Value.Outside : Value.Unknown).From(sources);
+        return (owner.Origin == ObjectOrigin.Outside ? Value.Outside : Value.Unknown).From(sources);
     }
 
     private Value ReadElement(Place place)
@@ -289,11 +289,11 @@ internal sealed partial class BlockRun
                 Change(place.Reference);
             }
         }
-        else if (place.Owner.Origin == Origin.Outside && place.Instance?.Type is not { IsValueType: true })
+        else if (place.Owner.Origin == ObjectOrigin.Outside && place.Instance?.Type is not { IsValueType: true })
         {
             ReportIfLive(place.Reference, value);
         }
-        else if (place.Owner.Origin == Origin.Unknown)
+        else if (place.Owner.Origin == ObjectOrigin.Unknown)
         {
             Replace(place.Instance, place.Owner.With(Slot.Member(member), value));
         }
@@ -302,11 +302,11 @@ internal sealed partial class BlockRun
     // Adds the parts of a value to a collection that is not part of the state.
     private void Keep(IOperation operation, IOperation? instance, Value collection, Value elements)
     {
-        if (collection.Origin == Origin.Outside)
+        if (collection.Origin == ObjectOrigin.Outside)
         {
             ReportIfLive(instance ?? operation, elements);
         }
-        else if (collection.Origin == Origin.Unknown)
+        else if (collection.Origin == ObjectOrigin.Unknown)
         {
             Replace(instance, collection with { Parts = collection.Parts.Join(elements.Parts) });
         }
@@ -321,7 +321,7 @@ internal sealed partial class BlockRun
             IFlowCaptureReferenceOperation capture => new Slot(Capture: capture.Id),
             var other => other.Variable() is { } variable ? new Slot(variable) : null,
         };
-        if (slot is { } known && _variables[known] is { Origin: Origin.Unknown } old)
+        if (slot is { } known && _variables[known] is { Origin: ObjectOrigin.Unknown } old)
         {
             _variables = _variables.With(known, old with { Parts = value.Parts });
         }

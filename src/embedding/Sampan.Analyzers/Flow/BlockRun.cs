@@ -168,7 +168,7 @@ internal sealed partial class BlockRun(
         }
 
         // An array is enumerated as objects, so its elements get their type only here.
-        if (value.Origin == Origin.State)
+        if (value.Origin == ObjectOrigin.State)
         {
             return _members.ValueOf(conversion.Type) with { Sources = value.Sources, Constant = value.Constant };
         }
@@ -238,7 +238,7 @@ internal sealed partial class BlockRun(
     private Value Match(IPatternOperation pattern, Value value)
     {
         value = value.Copy();
-        if (value.Origin == Origin.State)
+        if (value.Origin == ObjectOrigin.State)
         {
             value = _members.ValueOf(pattern.NarrowedType) with { Sources = value.Sources, Constant = value.Constant };
         }

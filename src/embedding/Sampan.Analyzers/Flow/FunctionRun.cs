@@ -20,17 +20,17 @@ internal sealed class FunctionRun(Analysis analysis, Function function, SyntaxNo
 
     // The latest refusal that each catch block has received, by the last block of that catch block.
     private readonly Dictionary<(int Block, bool IsChanged), Refusal> _caught = [];
-    private readonly CallResult _result = new();
+    private readonly CallExits _result = new();
     private (int Block, bool IsChanged) _running = (-1, false);
 
-    public CallResult Run(Point start)
+    public CallExits Run(Point start)
     {
         Enter(0, start);
         while (_pending.Count > 0)
         {
             if (!analysis.TryCountBlock())
             {
-                return new CallResult();
+                return new CallExits();
             }
 
             _running = _pending.Min;

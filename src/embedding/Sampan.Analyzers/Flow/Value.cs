@@ -11,9 +11,9 @@ internal sealed record Value
 
     public static Value Unknown { get; } = new();
 
-    public static Value Outside { get; } = new() { Origin = Origin.Outside };
+    public static Value Outside { get; } = new() { Origin = ObjectOrigin.Outside };
 
-    public Origin Origin { get; init; }
+    public ObjectOrigin Origin { get; init; }
 
     /// <summary>The members from which the value was computed; see <see cref="Conditions"/>.</summary>
     public BigInteger Sources { get; init; }
@@ -31,10 +31,10 @@ internal sealed record Value
     /// <summary>The members or elements of an object whose origin is unknown.</summary>
     public Slots Parts { get; init; } = Slots.Empty;
 
-    public bool IsOfState => Origin is Origin.State or Origin.MutableState;
+    public bool IsOfState => Origin is ObjectOrigin.State or ObjectOrigin.MutableState;
 
     /// <summary>Whether commands can change this object or one that it contains.</summary>
-    public bool IsLive => Origin == Origin.MutableState || Parts.Values.Any(part => part.IsLive);
+    public bool IsLive => Origin == ObjectOrigin.MutableState || Parts.Values.Any(part => part.IsLive);
 
     /// <summary>How deeply objects are nested in this value.</summary>
     public int Depth => 1 + Math.Max(Parts.Depth, Closure?.Captured.Depth ?? 0);
@@ -83,13 +83,13 @@ internal sealed record Value
         return IsOfState == other.IsOfState ? joined : joined with { Origin = IsOfState ? Origin : other.Origin };
     }
 
-    private Origin JoinOrigins(Value other)
+    private ObjectOrigin JoinOrigins(Value other)
     {
         if (Origin == other.Origin)
         {
             return Origin;
         }
 
-        return IsOfState && other.IsOfState ? Origin.State : Origin.Unknown;
+        return IsOfState && other.IsOfState ? ObjectOrigin.State : ObjectOrigin.Unknown;
     }
 }

@@ -22,7 +22,7 @@ internal sealed class TypeArguments(StateMembers members)
         {
             var argument = arguments[parameter.Ordinal];
             // A key from outside of a read, or a comparer, tells nothing about the elements.
-            var isElement = argument.Origin != Origin.Outside || (parameter.Ordinal == 0 && method.IsStatic);
+            var isElement = argument.Origin != ObjectOrigin.Outside || (parameter.Ordinal == 0 && method.IsStatic);
             if (isElement && parameter.RefKind != RefKind.Out && parameter.Type.TypeKind != TypeKind.Delegate)
             {
                 types.Receive(parameter.OriginalDefinition.Type, parameter.Type, argument);
@@ -36,8 +36,8 @@ internal sealed class TypeArguments(StateMembers members)
     public static Value? ElementOf(StateMembers members, Value owner, int position, ITypeSymbol? type) =>
         owner.Origin switch
         {
-            Origin.State or Origin.MutableState => members.ValueOf(type),
-            Origin.Outside => Value.Outside,
+            ObjectOrigin.State or ObjectOrigin.MutableState => members.ValueOf(type),
+            ObjectOrigin.Outside => Value.Outside,
             _ => owner.Parts[Slot.Item(position)],
         };
 
@@ -113,10 +113,10 @@ internal sealed class TypeArguments(StateMembers members)
             return collection.Copy();
         }
 
-        var canChange = collection.Origin == Origin.MutableState || collection.Parts[Slot.Viewed] is not null;
+        var canChange = collection.Origin == ObjectOrigin.MutableState || collection.Parts[Slot.Viewed] is not null;
         if (Containers.ReturnsView(method) && canChange)
         {
-            return result.With(Slot.Viewed, new Value { Origin = Origin.MutableState });
+            return result.With(Slot.Viewed, new Value { Origin = ObjectOrigin.MutableState });
         }
 
         return result with { IsStateVariable = method.ReturnsByRef && collection.IsOfState };

@@ -112,14 +112,14 @@ internal sealed class CommandStateMachine<TState> : IStateMachine
 
     /// <inheritdoc/>
     public ISnapshotWriter BeginSnapshot() => new FrozenFiles(
-        (SnapshotFiles.State, new(JsonSerializer.SerializeToUtf8Bytes(State, _commands.StateJson))),
-        (SnapshotFiles.Sessions, new(Sessions.Encode())));
+        (TypedSnapshotFiles.State, new(JsonSerializer.SerializeToUtf8Bytes(State, _commands.StateJson))),
+        (TypedSnapshotFiles.Sessions, new(Sessions.Encode())));
 
     /// <inheritdoc/>
     public void Install(ISnapshotSource snapshot)
     {
-        State = _commands.ReadState(SnapshotFiles.ReadState(snapshot) ?? throw SnapshotFiles.Missing);
-        Sessions.Decode(SnapshotFiles.Read(snapshot, SnapshotFiles.Sessions));
+        State = _commands.ReadState(TypedSnapshotFiles.ReadState(snapshot) ?? throw TypedSnapshotFiles.Missing);
+        Sessions.Decode(TypedSnapshotFiles.Read(snapshot, TypedSnapshotFiles.Sessions));
         Notify();
     }
 

@@ -80,7 +80,7 @@ internal sealed class BackupSender(TimeProvider time)
     private static async Task ReadAsync(
         IRaftGroup group, Func<ReadOnlyMemory<byte>, Task> receive, CancellationToken cancellation)
     {
-        using var state = await FrozenState.ReadAsync(group, cancellation).ConfigureAwait(false);
+        using var state = await GroupFreeze.ReadAsync(group, cancellation).ConfigureAwait(false);
         // The thread that completed the read must be free for the next one.
         await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
         while (state.ReadNext() is { Length: > 0 } part)

@@ -44,7 +44,7 @@ internal sealed class CheckpointList(ulong token, IReadOnlyList<CheckpointFile> 
 
     /// <summary>Reads the list of a snapshot; null if the snapshot has none.</summary>
     public static CheckpointList? Read(ISnapshotSource snapshot) =>
-        SnapshotFiles.Read(snapshot, FileName) is { } bytes ? Decode(bytes) : null;
+        TypedSnapshotFiles.Read(snapshot, FileName) is { } bytes ? Decode(bytes) : null;
 
     /// <summary>Decodes a list, or throws a <see cref="StorageDamagedException"/>.</summary>
     public static CheckpointList Decode(byte[] bytes)

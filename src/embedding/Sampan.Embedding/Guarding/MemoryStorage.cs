@@ -154,10 +154,10 @@ internal sealed class MemoryStorage<TState> : IStateStorage
 
         // The old state must not use memory beside the new one.
         inner.State = new TState();
-        var notes = SnapshotNotes.Decode(SnapshotFiles.Read(snapshot, SnapshotFiles.Notes));
+        var notes = SnapshotNotes.Decode(TypedSnapshotFiles.Read(snapshot, TypedSnapshotFiles.Notes));
         var loader = new SnapshotLoader<TState>(_keeper, _parts.Commands, _parts.Rules, _trust);
         (inner.State, var isReplayed) = loader.Load(snapshot, notes);
-        inner.Sessions.Decode(SnapshotFiles.Read(snapshot, SnapshotFiles.Sessions));
+        inner.Sessions.Decode(TypedSnapshotFiles.Read(snapshot, TypedSnapshotFiles.Sessions));
         _trust.Change(facts => facts with { HasInitialValues = loader.IsOutdated });
         _replay.Results.Decode(notes.Results.Span);
         _replay.Loaded(last, isCopy: notes.Author != _parts.Rules.Store && last.Index > _replay.Recorded.Index);
@@ -216,10 +216,10 @@ internal sealed class MemoryStorage<TState> : IStateStorage
             author, layout, history.Layout, _parts.Commands.TypeNotes, _replay.Results.Encode());
         (string, ReadOnlySequence<byte>)[] others =
         [
-            (SnapshotFiles.Sessions, new(_parts.Inner.Sessions.Encode())),
-            (SnapshotFiles.History, new(history.Encode())),
-            (SnapshotFiles.Notes, new(notes.Encode())),
+            (TypedSnapshotFiles.Sessions, new(_parts.Inner.Sessions.Encode())),
+            (TypedSnapshotFiles.History, new(history.Encode())),
+            (TypedSnapshotFiles.Notes, new(notes.Encode())),
         ];
-        return json is null ? new(others) : new([(SnapshotFiles.State, json.Bytes), .. others]);
+        return json is null ? new(others) : new([(TypedSnapshotFiles.State, json.Bytes), .. others]);
     }
 }

@@ -34,7 +34,7 @@ internal sealed class SnapshotLoader<TState>(
 
     private static CommandHistory? ReadHistory(ISnapshotSource snapshot, SnapshotNotes notes)
     {
-        var history = SnapshotFiles.Read(snapshot, SnapshotFiles.History) is { } bytes
+        var history = TypedSnapshotFiles.Read(snapshot, TypedSnapshotFiles.History) is { } bytes
             ? CommandHistory.Decode(bytes)
             : null;
         history?.Layout = notes.OriginLayout;
@@ -43,10 +43,10 @@ internal sealed class SnapshotLoader<TState>(
 
     private (TState State, StateDigest? Stored, bool IsReplayed) Read(ISnapshotSource snapshot, SnapshotNotes notes)
     {
-        var (saved, history) = (SnapshotFiles.ReadState(snapshot), ReadHistory(snapshot, notes));
+        var (saved, history) = (TypedSnapshotFiles.ReadState(snapshot), ReadHistory(snapshot, notes));
         if (saved is not { } json)
         {
-            if ((history ?? throw SnapshotFiles.Missing).Origin.Length > 0)
+            if ((history ?? throw TypedSnapshotFiles.Missing).Origin.Length > 0)
             {
                 Scan(new(history.Origin), notes);
             }

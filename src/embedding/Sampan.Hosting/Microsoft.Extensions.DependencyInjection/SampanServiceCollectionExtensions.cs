@@ -23,7 +23,7 @@ public static class SampanServiceCollectionExtensions
             throw new InvalidOperationException("AddSampan can be called only once.");
         }
 
-        var groups = new SampanGroups { Registry = new ServiceRegistry(services) };
+        var groups = new SampanGroups { Registry = new GroupRegistry(services) };
         services.AddSingleton(provider =>
         {
             var options = SettingsReader.Read(section);
@@ -38,7 +38,7 @@ public static class SampanServiceCollectionExtensions
             section,
             provider.GetRequiredService<IHostApplicationLifetime>(),
             provider.GetRequiredService<ILoggerFactory>().CreateLogger("Sampan")));
-        services.TryAddSingleton<StoreHealth>();
+        services.TryAddSingleton<StoreHealthCheck>();
         // Without this, an endpoint with a group that was not added would expect the group in the body of the request.
         services.AddSingleton(typeof(Group<>), typeof(Group<>));
         return groups;
@@ -50,5 +50,5 @@ public static class SampanServiceCollectionExtensions
     /// probe accepts degraded stores, a readiness probe does not.
     /// </summary>
     public static IHealthChecksBuilder AddSampan(this IHealthChecksBuilder checks, params IEnumerable<string> tags) =>
-        checks.AddCheck<StoreHealth>("sampan", failureStatus: null, tags);
+        checks.AddCheck<StoreHealthCheck>("sampan", failureStatus: null, tags);
 }

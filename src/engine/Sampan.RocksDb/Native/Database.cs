@@ -4,7 +4,8 @@ namespace Sampan.RocksDb.Native;
 
 /// <summary>
 /// RocksDB's functions for a database. One that can fail takes the address of an error, which must be 0 before the call
-/// (<see cref="Failures"/>). A database that is passed as an address is in use by the options that are passed with it.
+/// (<see cref="RocksErrors"/>). A database that is passed as an address is in use by the options that are passed with
+/// it.
 /// </summary>
 internal static partial class Database
 {

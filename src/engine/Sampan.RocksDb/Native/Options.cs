@@ -18,7 +18,7 @@ internal static partial class Options
         var parsed = new NativeObject(CreateForDatabase(), DestroyForDatabase);
         nint error = 0;
         Parse(initial, text, parsed, ref error);
-        Failures.ThrowIfAny(error, "configuration", folder);
+        RocksErrors.ThrowIfAny(error, "configuration", folder);
         return parsed;
     }
 

@@ -31,7 +31,7 @@ internal static class Damage
     public static string GroupsOf(ReadOnlySpan<byte> body)
     {
         var groups = new SortedSet<ulong>();
-        var reader = new RecordReader(body);
+        var reader = new LogRecordReader(body);
         while (groups.Count < GroupsMax && reader.TryNext(out var record))
         {
             groups.Add(record.Group.Value);

@@ -36,7 +36,7 @@ internal sealed class LogInspector
         var names = _files.DirectoryExists(_directory) ? _files.List(_directory) : [];
         foreach (var name in names)
         {
-            if (FileNames.TrySegment(name, out var sequence))
+            if (LogFileNames.TrySegment(name, out var sequence))
             {
                 segments.Add(ReadSegment(sequence));
             }
@@ -48,7 +48,7 @@ internal sealed class LogInspector
     /// <summary>Makes the segments durable as they are.</summary>
     public void Sync()
     {
-        foreach (var name in _files.List(_directory).Where(name => FileNames.TrySegment(name, out _)))
+        foreach (var name in _files.List(_directory).Where(name => LogFileNames.TrySegment(name, out _)))
         {
             using var file = _files.Open(Path.Combine(_directory, name), FileOpenMode.ReadWrite);
             file.SyncData();
@@ -104,7 +104,7 @@ internal sealed class LogInspector
         var offset = (long)block * LogFormat.BlockBytes;
         var isSound = reader.TryReadBody(block, header, out var body) || !header.IsBatch;
         var records = new List<RecordReport>();
-        var walk = new RecordReader(body);
+        var walk = new LogRecordReader(body);
         while (walk.TryNext(out var record))
         {
             var position = record.IsEntry ? record.EntryId : LogId.Zero;
@@ -138,5 +138,5 @@ internal sealed class LogInspector
         };
     }
 
-    private string PathOf(ulong sequence) => Path.Combine(_directory, FileNames.Segment(sequence));
+    private string PathOf(ulong sequence) => Path.Combine(_directory, LogFileNames.Segment(sequence));
 }

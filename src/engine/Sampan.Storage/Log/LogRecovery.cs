@@ -99,7 +99,7 @@ internal sealed class LogRecovery
         var sequences = new List<ulong>();
         foreach (var name in _files.DirectoryExists(_directory) ? _files.List(_directory) : [])
         {
-            if (FileNames.TrySegment(name, out var sequence))
+            if (LogFileNames.TrySegment(name, out var sequence))
             {
                 sequences.Add(sequence);
             }
@@ -310,5 +310,5 @@ internal sealed class LogRecovery
 
     private static long OffsetOf(int block) => (long)block * LogFormat.BlockBytes;
 
-    private string PathOf(ulong sequence) => Path.Combine(_directory, FileNames.Segment(sequence));
+    private string PathOf(ulong sequence) => Path.Combine(_directory, LogFileNames.Segment(sequence));
 }

@@ -37,7 +37,7 @@ internal sealed class LogReplay
 
         _isFirst = false;
         var records = 0;
-        var reader = new RecordReader(body);
+        var reader = new LogRecordReader(body);
         while (reader.TryNext(out var record))
         {
             var offset = ((long)header.Block * LogFormat.BlockBytes) + LogFormat.HeaderBytes + reader.Offset;

@@ -99,7 +99,7 @@ internal sealed class LogTail
     private StorageDamagedException Missing()
     {
         var next = Segment.Sequence + 1;
-        var path = Path.Combine(Path.GetDirectoryName(Segment.Path) ?? string.Empty, FileNames.Segment(next));
+        var path = Path.Combine(Path.GetDirectoryName(Segment.Path) ?? string.Empty, LogFileNames.Segment(next));
         var what = NeverOpened is null ? "the segment is missing" : "the header of the segment is missing";
         return Damage.At(path, next, offset: 0, what, "all");
     }

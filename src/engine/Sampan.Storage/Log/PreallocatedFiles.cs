@@ -136,7 +136,7 @@ internal sealed class PreallocatedFiles : IDisposable
     }
 
     /// <summary>Returns an unused path for a preallocated segment.</summary>
-    public string NextPath() => Path.Combine(_directory, FileNames.PreallocatedName(NextNumber()));
+    public string NextPath() => Path.Combine(_directory, LogFileNames.PreallocatedName(NextNumber()));
 
     /// <summary>Returns a segment that is no longer in use. Called by the writer, in ascending order.</summary>
     public void Retire(PreallocatedFile segment)
@@ -334,7 +334,7 @@ internal sealed class PreallocatedFiles : IDisposable
 
     private PreallocatedFile Begin()
     {
-        var path = Path.Combine(_directory, FileNames.Unfinished(NextNumber()));
+        var path = Path.Combine(_directory, LogFileNames.Unfinished(NextNumber()));
         return new PreallocatedFile(path, _files.Open(path, FileOpenMode.CreateNew));
     }
 

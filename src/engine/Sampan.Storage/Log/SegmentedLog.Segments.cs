@@ -21,7 +21,7 @@ internal sealed partial class SegmentedLog
         var last = 0UL;
         foreach (var name in files.List(directory))
         {
-            if (FileNames.TryPreallocatedName(name, out var number) || FileNames.TryUnfinished(name, out number))
+            if (LogFileNames.TryPreallocatedName(name, out var number) || LogFileNames.TryUnfinished(name, out number))
             {
                 last = Math.Max(last, number);
             }
@@ -143,11 +143,11 @@ internal sealed partial class SegmentedLog
         foreach (var name in _files.List(_directory))
         {
             var path = Path.Combine(_directory, name);
-            if (FileNames.TryUnfinished(name, out _))
+            if (LogFileNames.TryUnfinished(name, out _))
             {
                 _files.DeleteFile(path);
             }
-            else if (FileNames.TryPreallocatedName(name, out _))
+            else if (LogFileNames.TryPreallocatedName(name, out _))
             {
                 var preallocated = new PreallocatedFile(path, _files.Open(path, FileOpenMode.ReadWrite));
                 if (preallocated.File.LengthBytes != _options.SegmentBytes || !_preallocated.TryAdd(preallocated))
@@ -208,7 +208,7 @@ internal sealed partial class SegmentedLog
     private void OpenSegment(ulong sequence)
     {
         Invariant.Holds(sequence <= uint.MaxValue);
-        var path = Path.Combine(_directory, FileNames.Segment(sequence));
+        var path = Path.Combine(_directory, LogFileNames.Segment(sequence));
         var preallocated = RenameSpare(path);
         _files.SyncDirectory(_directory);
         _closedBlock = _segments.Length > 0 ? _nextBlock : 0;

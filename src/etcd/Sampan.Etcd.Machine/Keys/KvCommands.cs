@@ -31,7 +31,7 @@ internal static class KvCommands
         response.Deleted = transaction.Delete(EtcdRanges.Of(delete.Key, delete.RangeEnd), deleted);
         foreach (var version in deleted ?? [])
         {
-            response.PrevKvs.Add(RangeReads.ToKeyValue(version, withValue: true));
+            response.PrevKvs.Add(RangeRequests.ToKeyValue(version, withValue: true));
         }
 
         return response;

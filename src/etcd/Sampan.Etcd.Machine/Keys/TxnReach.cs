@@ -37,7 +37,7 @@ internal static class TxnReach
             reach = Sum(reach, operation.RequestCase switch
             {
                 RequestOp.RequestOneofCase.RequestRange =>
-                    RangeReads.Reach(operation.RequestRange, reader, isPastEndless),
+                    RangeRequests.Reach(operation.RequestRange, reader, isPastEndless),
                 RequestOp.RequestOneofCase.RequestTxn => Of(operation.RequestTxn, reader, isPastEndless),
                 _ => 1,
             });

@@ -131,7 +131,7 @@ internal sealed class TxnRun
     private static EtcdError CheckRead(long revision, IMvccReader reader) =>
         revision < -1 || (revision == -1 && reader.Check(1) == MvccStatus.Compacted)
             ? EtcdError.Compacted
-            : RangeReads.ErrorOf(reader.Check(revision));
+            : RangeRequests.ErrorOf(reader.Check(revision));
 
     private TxnResponse Execute(TxnRequest txn, IMvccReader reader, MvccTransaction? transaction)
     {
@@ -159,16 +159,16 @@ internal sealed class TxnRun
         switch (operation.RequestCase)
         {
             case RequestOp.RequestOneofCase.RequestRange:
-                var error = RangeReads.Execute(operation.RequestRange, reader, out var answer);
+                var error = RangeRequests.Execute(operation.RequestRange, reader, out var answer);
                 Invariant.Holds(error == EtcdError.None);
-                return RangeReads.ToResponse(answer);
+                return RangeRequests.ToResponse(answer);
             case RequestOp.RequestOneofCase.RequestPut when transaction is not null:
                 var put = operation.RequestPut;
                 var previous = KvCommands.Put(PutFields.Of(put), transaction);
                 return new PutResponse
                 {
                     PrevKv = put.PrevKv && previous is { } version
-                        ? RangeReads.ToKeyValue(version, withValue: true)
+                        ? RangeRequests.ToKeyValue(version, withValue: true)
                         : null,
                 };
             case RequestOp.RequestOneofCase.RequestDeleteRange when transaction is not null:

@@ -59,7 +59,7 @@ internal sealed class EtcdResults
     /// <summary>Returns the response to a put that asks for the previous value, which can be large.</summary>
     public ReadOnlyMemory<byte> SizedPut(ReadOnlySpan<byte> key, in KeyVersion previous, HeaderValues header)
     {
-        var pair = RangeReads.ToKeyValue(previous with { Key = key.ToArray() }, withValue: true);
+        var pair = RangeRequests.ToKeyValue(previous with { Key = key.ToArray() }, withValue: true);
         return SizedResponse(new PutResponse { PrevKv = pair }, header);
     }
 

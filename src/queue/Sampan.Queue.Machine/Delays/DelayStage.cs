@@ -86,7 +86,7 @@ internal sealed class DelayStage(PartitionId partition, int stage, Decompressor 
             return new DelayStep(region, move, deliveries: [], leaving.Discarded);
         }
 
-        var deliveries = Delivery.Of(Id, leaving.Messages.Select(Unwrap), targets.FindRegion);
+        var deliveries = DelayedDelivery.Of(Id, leaving.Messages.Select(Unwrap), targets.FindRegion);
         var trim = QueueCommands.Trim(new PartitionTrim(Id, leaving.EndOffset));
         return new DelayStep(region, trim, deliveries, leaving.Discarded);
     }

@@ -7,9 +7,9 @@ namespace Sampan.Queue.Machine.Delays;
 /// that removes them. The caller proposes <see cref="Plan"/> and passes the results to <see cref="Accept"/>, until the
 /// plan is empty. It can give up at any time, because a later step stores no message twice (I-98).
 /// </summary>
-internal sealed class DelayStep(GroupId region, byte[] removal, List<Delivery> deliveries, long discarded)
+internal sealed class DelayStep(GroupId region, byte[] removal, List<DelayedDelivery> deliveries, long discarded)
 {
-    private readonly List<Delivery> _incomplete = deliveries.FindAll(delivery => !delivery.IsComplete);
+    private readonly List<DelayedDelivery> _incomplete = deliveries.FindAll(delivery => !delivery.IsComplete);
     private bool _hasEnded;
 
     /// <summary>The number of messages that this step has removed although they cannot be delivered.</summary>

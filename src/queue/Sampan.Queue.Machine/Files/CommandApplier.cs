@@ -22,11 +22,11 @@ internal sealed partial class CommandApplier
     private readonly QueueState _state;
     private readonly RegionFolder _folder;
     private readonly QueueOptions _options;
-    private readonly Checkpoints _checkpoints;
+    private readonly QueueCheckpoints _checkpoints;
     private readonly GapCommands _gaps;
 
     /// <summary>Creates the applier of a region.</summary>
-    public CommandApplier(QueueState state, RegionFolder folder, QueueOptions options, Checkpoints checkpoints)
+    public CommandApplier(QueueState state, RegionFolder folder, QueueOptions options, QueueCheckpoints checkpoints)
     {
         _state = state;
         _folder = folder;

@@ -6,7 +6,7 @@ using Sampan.Queue.Machine.State;
 namespace Sampan.Queue.Machine.Repairs;
 
 /// <summary>Checks the files of a running replica, and guards the steps of their repairs. Any thread.</summary>
-internal sealed class FileUpkeep(QueueState state, RegionFolder folder, Checkpoints checkpoints)
+internal sealed class FileUpkeep(QueueState state, RegionFolder folder, QueueCheckpoints checkpoints)
 {
     // Guards each step, so that no step uses a folder that is being deleted.
     private readonly Lock _gate = new();

@@ -67,7 +67,7 @@ internal sealed class MessageBackup(
         {
             if (await TrySendAsync(topics[partition.Id.Topic], partition, add).ConfigureAwait(false))
             {
-                await add(FrozenPart.Of(RecordKind.Partition, SavedPartitions.Encode([partition])))
+                await add(FrozenPart.Of(ArchiveRecordKind.Partition, SavedPartitions.Encode([partition])))
                     .ConfigureAwait(false);
             }
         }
@@ -77,15 +77,16 @@ internal sealed class MessageBackup(
         var reads = others.SelectMany(topic => topic.Regions).Distinct().Select(ReadEndsAsync);
         foreach (var end in (await Task.WhenAll(reads).ConfigureAwait(false)).SelectMany(ends => ends))
         {
-            await add(FrozenPart.Of(RecordKind.Partition, SavedPartitions.Encode([end]))).ConfigureAwait(false);
+            await add(FrozenPart.Of(ArchiveRecordKind.Partition, SavedPartitions.Encode([end]))).ConfigureAwait(false);
         }
 
         foreach (var group in _frozen.Groups)
         {
-            await add(FrozenPart.Of(RecordKind.Offsets, group.Encode())).ConfigureAwait(false);
+            await add(FrozenPart.Of(ArchiveRecordKind.Offsets, group.Encode())).ConfigureAwait(false);
         }
 
-        await add(FrozenPart.Of(RecordKind.Omissions, SavedMessages.EncodeOmissions(_omitted))).ConfigureAwait(false);
+        await add(FrozenPart.Of(ArchiveRecordKind.Omissions, SavedMessages.EncodeOmissions(_omitted)))
+            .ConfigureAwait(false);
     }
 
     /// <inheritdoc/>
@@ -248,7 +249,7 @@ internal sealed class MessageBackup(
             }
 
             var part = answer.AsMemory(0, Math.Min(answer.Length, file.LengthBytes - position));
-            await add(new(RecordKind.Messages, () => head.Length + part.Length, () => [head, part]))
+            await add(new(ArchiveRecordKind.Messages, () => head.Length + part.Length, () => [head, part]))
                 .ConfigureAwait(false);
             (crc, position) = (Crc32C.Append(crc, part.Span), position + part.Length);
         }

@@ -28,13 +28,13 @@ internal sealed class SavedMessages
     public SavedMessages(BackupArchive backup)
     {
         (_backup, HasAll) = (backup, backup.HasAllMessages);
-        Topics = SavedTopics.Decode(backup.Read(RecordKind.Topics)) ?? throw backup.Damaged();
+        Topics = SavedTopics.Decode(backup.Read(ArchiveRecordKind.Topics)) ?? throw backup.Damaged();
         var unsaved = Topics.Where(topic => !HasAll && !DeadLetters.HasWaitingMessages(topic))
             .Select(topic => topic.Id).ToHashSet();
         BackupArchive.Place? previous = null;
-        foreach (var record in backup.List().Where(record => record.Kind != RecordKind.Messages))
+        foreach (var record in backup.List().Where(record => record.Kind != ArchiveRecordKind.Messages))
         {
-            if (record.Kind == RecordKind.Partition)
+            if (record.Kind == ArchiveRecordKind.Partition)
             {
                 var partition = SavedPartitions.Decode(backup.Read(record)) is [var one] ? one : throw backup.Damaged();
                 if (unsaved.Contains(partition.Id.Topic))
@@ -47,11 +47,11 @@ internal sealed class SavedMessages
                     _starts[partition.Id] = previous;
                 }
             }
-            else if (record.Kind == RecordKind.Offsets)
+            else if (record.Kind == ArchiveRecordKind.Offsets)
             {
                 Groups.Add(SavedGroup.Decode(backup.Read(record)) ?? throw backup.Damaged());
             }
-            else if (record.Kind == RecordKind.Omissions)
+            else if (record.Kind == ArchiveRecordKind.Omissions)
             {
                 Omissions = Encoding.UTF8.GetString(backup.Read(record))
                     .Split('\n', StringSplitOptions.RemoveEmptyEntries);
@@ -122,7 +122,8 @@ internal sealed class SavedMessages
     {
         var files = partition.Files.ToDictionary(file => file.Name, StringComparer.Ordinal);
         var reached = new Dictionary<PartitionFile, (int LengthBytes, uint Crc)>();
-        foreach (var record in _backup.List(_starts[partition.Id]).TakeWhile(one => one.Kind == RecordKind.Messages))
+        var records = _backup.List(_starts[partition.Id]);
+        foreach (var record in records.TakeWhile(one => one.Kind == ArchiveRecordKind.Messages))
         {
             var bytes = _backup.Read(record);
             var reader = ByteReader.OfSpan(bytes);

@@ -65,7 +65,7 @@ internal readonly record struct DelayAdmission(KafkaError Error, string? Reason,
     private static DelayAdmission Check(byte[] batch, KafkaRights rights, CatalogView view)
     {
         string? permitted = null;
-        foreach (var message in BatchReader.Read(batch))
+        foreach (var message in BatchMessageReader.Read(batch))
         {
             if (message.FindText(DelayedTopic.TopicHeader) is not { } name || Topic.FindNameProblem(name) is not null)
             {

@@ -54,7 +54,7 @@ internal sealed class KafkaCall(short version, KafkaReader request, KafkaWriter 
     public string? CloseReason { get; set; }
 
     /// <summary>Memory to which the response refers. The connection disposes it after the response.</summary>
-    public BatchBuffer? Lease { get; set; }
+    public FetchBuffer? Lease { get; set; }
 
     /// <summary>Writes a command for the catalog to the audit log, in the form that the CLI sends.</summary>
     public void Audit<T>(string name, T command) =>

@@ -42,7 +42,7 @@ internal static class TimestampLimits
     {
         try
         {
-            return BatchReader.Read(batch).Min(message => Known(message.Timestamp));
+            return BatchMessageReader.Read(batch).Min(message => Known(message.Timestamp));
         }
         catch (InvalidDataException)
         {

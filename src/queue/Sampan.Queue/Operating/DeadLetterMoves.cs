@@ -47,7 +47,8 @@ internal sealed class DeadLetterMoves(RegionAccess queue, Topic dead)
 
         var messages = first
             .Select(message => (new PartitionId(retry.Id, KeyPartitions.Of(message, retry.Partitions)), message));
-        foreach (var delivery in Delivery.Of(source.Partition, messages, target => new(retry.Regions[target.Number])))
+        var deliveries = DelayedDelivery.Of(source.Partition, messages, target => new(retry.Regions[target.Number]));
+        foreach (var delivery in deliveries)
         {
             while (!delivery.IsComplete)
             {

@@ -15,7 +15,7 @@ internal sealed class BacklogJob
 
     private readonly QueueStore _queue;
     private readonly StoreHost _host;
-    private readonly OutboxRelay _relay;
+    private readonly RegionOutboxRelay _relay;
 
     // Guards the time, which other threads read.
     private readonly Lock _gate = new();
@@ -24,7 +24,7 @@ internal sealed class BacklogJob
     private (BacklogExcess Excess, long At) _announced = (BacklogExcess.None, 0);
 
     /// <summary>Creates the job, and lets this member follow the relay of any member.</summary>
-    public BacklogJob(QueueStore queue, StoreHost host, OutboxRelay relay)
+    public BacklogJob(QueueStore queue, StoreHost host, RegionOutboxRelay relay)
     {
         _queue = queue;
         _host = host;

@@ -15,7 +15,7 @@ internal sealed record BacklogLimits(long RelayBytes, long TopicBytes)
     public static long Weigh(long rows, long bytes) => (rows * RowBytes) + bytes;
 
     /// <summary>Decides which messages the members delay or refuse.</summary>
-    public BacklogExcess FindExcess(Backlog backlog) => new(
+    public BacklogExcess FindExcess(BacklogSize backlog) => new(
         IsRelayBehind: backlog.RelayBytes > RelayBytes,
         [.. backlog.HeldTopics.Where(topic => topic.Bytes > TopicBytes).Select(topic => topic.Name)]);
 }

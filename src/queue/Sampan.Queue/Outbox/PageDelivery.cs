@@ -144,7 +144,7 @@ internal sealed class PageDelivery(QueueStore queue, StoreHost host, StoredOutbo
             await Task.WhenAll(regions.Select(numbers => BeginAsync(topic, numbers))).ConfigureAwait(false);
             foreach (var packed in Pack(messages))
             {
-                var deliveries = Delivery.Of(
+                var deliveries = DelayedDelivery.Of(
                     PartitionId.OfWrites,
                     packed.Select(one => (one.Target, one.Message)),
                     new CatalogTargets(view).FindRegion);
@@ -176,7 +176,7 @@ internal sealed class PageDelivery(QueueStore queue, StoreHost host, StoredOutbo
         }
     }
 
-    private async Task CompleteAsync(Delivery delivery)
+    private async Task CompleteAsync(DelayedDelivery delivery)
     {
         while (!delivery.IsComplete)
         {

@@ -111,12 +111,12 @@ internal sealed class KeyValueRequests(KeyValueStore store)
         }
     }
 
-    /// <summary>Runs a watch until it is canceled or fails. See <see cref="WatchStream.RunAsync"/>.</summary>
+    /// <summary>Runs a watch until it is canceled or fails. See <see cref="KeyWatchCall.RunAsync"/>.</summary>
     public async Task WatchAsync(
         KeyRange keys, Func<Func<Task<WatchResponse>>, Task> send, CancellationToken cancellation)
     {
         using var watch = store.OpenWatch(keys, cancellation);
-        await new WatchStream(watch, store.Time).RunAsync(send).ConfigureAwait(false);
+        await new KeyWatchCall(watch, store.Time).RunAsync(send).ConfigureAwait(false);
     }
 
     private static ReadConsistency ConsistencyOf(bool isLocal) =>

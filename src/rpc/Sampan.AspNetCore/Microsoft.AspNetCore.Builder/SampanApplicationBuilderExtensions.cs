@@ -60,7 +60,7 @@ public static class SampanApplicationBuilderExtensions
         both.MapGrpcService<GroupService>();
         if (services?.IsService(typeof(KeyValueStore)) == true)
         {
-            both.MapGrpcService<KvService>();
+            both.MapGrpcService<KeyValueService>();
         }
 
         ((IEndpointConventionBuilder)both).Finally(new AccessCheck(endpoints.ServiceProvider).Check);

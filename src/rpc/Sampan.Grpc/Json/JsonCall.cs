@@ -97,7 +97,7 @@ internal sealed class JsonCall : GrpcCall
     internal override void CheckPart(in ReadOnlySequence<byte> part) => CheckLength(part.Length, Options);
 
     /// <inheritdoc/>
-    internal override MessageReader OpenReader() => new JsonReader(Body, _method.Input, Options);
+    internal override BodyMessageReader OpenReader() => new JsonReader(Body, _method.Input, Options);
 
     /// <inheritdoc/>
     internal override void WriteMessage(IMessage message) => WriteMessage(message.ToByteArray());

@@ -5,7 +5,7 @@ using Sampan.Grpc.Wire;
 namespace Sampan.Grpc.Json;
 
 /// <summary>Reads the JSON objects of a body, which follow each other with or without white space.</summary>
-internal sealed class JsonReader : MessageReader
+internal sealed class JsonReader : BodyMessageReader
 {
     private readonly JsonMessage _type;
     private readonly GrpcServerOptions _options;

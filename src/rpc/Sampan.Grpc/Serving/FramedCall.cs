@@ -49,7 +49,7 @@ internal sealed class FramedCall : GrpcCall
     }
 
     /// <inheritdoc/>
-    internal override MessageReader OpenReader() => new FramedReader(Body, Rules, Counts);
+    internal override BodyMessageReader OpenReader() => new FramedReader(Body, Rules, Counts);
 
     /// <inheritdoc/>
     internal override void WriteMessage(IMessage message)

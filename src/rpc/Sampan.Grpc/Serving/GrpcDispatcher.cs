@@ -35,7 +35,7 @@ internal sealed class GrpcDispatcher
         _gateway = gateway is null ? null : new JsonDispatcher(gateway, _handlers);
         Options = options;
         OpenCalls = new OpenCalls(options.CallsMax);
-        Bodies = new ByteBudget { TotalMax = options.BodyBytesMax, ConnectionMax = options.ConnectionBodyBytesMax };
+        Bodies = new RequestBudget { TotalMax = options.BodyBytesMax, ConnectionMax = options.ConnectionBodyBytesMax };
         Time = time;
         Logger = logger;
         Stopping = stopping;
@@ -47,7 +47,7 @@ internal sealed class GrpcDispatcher
     public OpenCalls OpenCalls { get; }
 
     /// <summary>The limits for the bytes of requests.</summary>
-    public ByteBudget Bodies { get; }
+    public RequestBudget Bodies { get; }
 
     /// <summary>The limits for the bytes of responses.</summary>
     public required ResponseBudget Responses { get; init; }

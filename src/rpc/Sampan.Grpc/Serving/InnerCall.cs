@@ -59,7 +59,7 @@ internal sealed class InnerCall : GrpcCall
     }
 
     /// <inheritdoc/>
-    internal override MessageReader OpenReader() => throw new UnreachableException();
+    internal override BodyMessageReader OpenReader() => throw new UnreachableException();
 
     /// <inheritdoc/>
     internal override void WriteMessage(IMessage message) => _response = message.ToByteArray();

@@ -9,7 +9,7 @@ internal sealed class StreamingHandler<TRequest, TResponse> : MethodHandler
     where TRequest : class, IMessage
     where TResponse : class, IMessage
 {
-    private static readonly Action<object?> _stop = state => (state as MessageReader)?.Stop();
+    private static readonly Action<object?> _stop = state => (state as BodyMessageReader)?.Stop();
 
     private readonly Func<GrpcStreamReader<TRequest>, GrpcStreamWriter<TResponse>, GrpcCall, Task> _handler;
 

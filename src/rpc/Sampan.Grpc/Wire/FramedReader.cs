@@ -5,7 +5,7 @@ using Sampan.Grpc.Serving;
 namespace Sampan.Grpc.Wire;
 
 /// <summary>Reads the messages of a gRPC body.</summary>
-internal sealed class FramedReader(PipeReader body, ReceiveRules rules, CallCounts counts) : MessageReader(body)
+internal sealed class FramedReader(PipeReader body, ReceiveRules rules, CallCounts counts) : BodyMessageReader(body)
 {
     /// <inheritdoc/>
     private protected override bool TryTake(ref ReadOnlySequence<byte> buffer, out ReadOnlySequence<byte> message)

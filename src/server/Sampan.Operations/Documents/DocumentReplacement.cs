@@ -192,7 +192,7 @@ internal sealed class DocumentReplacement(string document, DocumentText text)
 
     private void RequireNoPlaceholder(string name, string? value, SortedDictionary<string, string?> before)
     {
-        if (IsPlaceholder(value) && Setting.Find(before, name) != new Setting(IsSet: true, value))
+        if (IsPlaceholder(value) && DocumentValue.Find(before, name) != new DocumentValue(IsSet: true, value))
         {
             throw new PublishException(
                 $"{PlainText.Name(name)} is {PlainText.Name(value)}, but {document} has no such secret now. Use the "

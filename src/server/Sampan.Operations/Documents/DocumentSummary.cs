@@ -61,15 +61,15 @@ internal sealed record DocumentSummary(string Name, DocumentState State, int Ins
         }
     }
 
-    private static async Task<List<InstanceRecord>> ReadInstancesAsync(
+    private static async Task<List<ReleasesInUse>> ReadInstancesAsync(
         EtcdConnection connection, CancellationToken cancellation)
     {
         var range = EtcdRange.Prefix(new ConfigurationKeys(connection.Root).Applied());
         var found = await connection.ReadAsync(range, cancellation);
         return
         [
-            .. found.All.Values.Select(record => RecordReader.Read(record, DocumentJson.Readable.InstanceRecord))
-                .OfType<InstanceRecord>(),
+            .. found.All.Values.Select(record => RecordReader.Read(record, DocumentJson.Readable.ReleasesInUse))
+                .OfType<ReleasesInUse>(),
         ];
     }
 }

@@ -173,7 +173,7 @@ internal static class DocumentEdits
             : rollout;
     }
 
-    private static async Task<List<(InstanceStatus Instance, bool? IsSelected)>> ReadSelectionAsync(
+    private static async Task<List<(InstanceReleases Instance, bool? IsSelected)>> ReadSelectionAsync(
         ViewRequest request, Rollout rollout)
     {
         var reader = DocumentViews.ReaderOf(request);

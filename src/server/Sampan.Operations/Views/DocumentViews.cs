@@ -53,7 +53,7 @@ internal static class DocumentViews
     private static JsonObject Describe(ValueChange change) =>
         new() { ["name"] = change.Name, ["before"] = Describe(change.Before), ["after"] = Describe(change.After) };
 
-    private static JsonObject? Describe(Setting setting) => !setting.IsSet ? null : new()
+    private static JsonObject? Describe(DocumentValue setting) => !setting.IsSet ? null : new()
     {
         ["text"] = DocumentReplacement.Hide(setting.Text),
         ["isSecret"] = SecretValue.IsSecret(setting.Text),
@@ -109,7 +109,11 @@ internal static class DocumentViews
     private static JsonObject DescribeValues(ViewRequest request, Release release) => request.PageOf(
         release.Values,
         value => $"{value.Key} {DocumentReplacement.Hide(value.Value)}",
-        value => new JsonObject { ["name"] = value.Key, ["value"] = Describe(new Setting(IsSet: true, value.Value)) });
+        value => new JsonObject
+        {
+            ["name"] = value.Key,
+            ["value"] = Describe(new DocumentValue(IsSet: true, value.Value)),
+        });
 
     private static async Task<JsonObject> ListReleasesAsync(ViewRequest request)
     {

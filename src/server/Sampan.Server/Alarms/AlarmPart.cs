@@ -55,7 +55,7 @@ internal sealed class AlarmPart : ServerPart, IAsyncDisposable
     public IRevisionObserver Changes { get; }
 
     /// <summary>Reads the receivers. Throws a <see cref="ServerFailedException"/> if their file is wrong.</summary>
-    public override void Listen(ClientTls? tls) => _file?.Open();
+    public override void Listen(ClientPortTls? tls) => _file?.Open();
 
     /// <inheritdoc/>
     public override IEnumerable<StoreJob> DeclareJobs()

@@ -32,7 +32,8 @@ internal sealed class ConsulPart : ServerPart, IDisposable
     }
 
     /// <summary>Takes the address. Throws <see cref="ServerFailedException"/> if that fails.</summary>
-    public override void Listen(ClientTls? tls) => _sockets.Listen([_endpoint], "Consul client", ConsulAddress.Setting);
+    public override void Listen(ClientPortTls? tls) =>
+        _sockets.Listen([_endpoint], "Consul client", ConsulAddress.Setting);
 
     /// <summary>Begins to answer.</summary>
     public override async Task StartAsync(CancellationToken cancellation)

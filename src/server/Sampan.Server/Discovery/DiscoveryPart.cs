@@ -34,7 +34,7 @@ internal sealed class DiscoveryPart : ServerPart, IAsyncDisposable
     }
 
     /// <summary>Takes the address for DNS. Throws <see cref="ServerFailedException"/> if that fails.</summary>
-    public override void Listen(ClientTls? tls)
+    public override void Listen(ClientPortTls? tls)
     {
         try
         {

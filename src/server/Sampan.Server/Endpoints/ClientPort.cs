@@ -25,7 +25,7 @@ internal static class ClientPort
     public static WebApplication Build(
         MemberCore member,
         ClientSockets sockets,
-        ClientTls? tls,
+        ClientPortTls? tls,
         IReadOnlyList<GrpcServiceDefinition> services,
         GrpcHealth health,
         ClusterPage? page,

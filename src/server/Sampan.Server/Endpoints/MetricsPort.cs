@@ -22,7 +22,7 @@ internal static class MetricsPort
     /// such ports.
     /// </summary>
     public static WebApplication? Build(
-        ServerOptions options, ClientSockets sockets, ClientTls? tls, RequestDelegate answer, ILoggerFactory logs)
+        ServerOptions options, ClientSockets sockets, ClientPortTls? tls, RequestDelegate answer, ILoggerFactory logs)
     {
         if (options.MetricsEndpoints.Count == 0)
         {

@@ -31,7 +31,7 @@ internal sealed class BackupSources(MemberCore member, EtcdPart etcd, IReadOnlyL
     public async Task<FrozenPart[]> FreezeAsync(CancellationToken cancellation)
     {
         var voters = await new MemberRecords(member, etcd).ListVotersAsync(cancellation).ConfigureAwait(false);
-        List<FrozenPart?> frozen = [FrozenPart.Of(RecordKind.Members, Encoding.UTF8.GetBytes(voters))];
+        List<FrozenPart?> frozen = [FrozenPart.Of(ArchiveRecordKind.Members, Encoding.UTF8.GetBytes(voters))];
         foreach (var part in parts.Reverse())
         {
             frozen.Add(await part.FreezeAsync(cancellation).ConfigureAwait(false));

@@ -75,8 +75,8 @@ internal sealed class KeyValuePart(MemberCore member, EtcdPart etcd, QueuePart m
         };
         return
         [
-            new GroupService(requests, rights, new UserSessions(users, host), etcd, queue, CreateGate).Build(),
-            new KvService(new KeyValueRequests(member.Keys), rights, CreateGate()).Build(),
+            new ServerGroupService(requests, rights, new UserSessions(users, host), etcd, queue, CreateGate).Build(),
+            new ServerKvService(new KeyValueRequests(member.Keys), rights, CreateGate()).Build(),
         ];
 
         WriteGate CreateGate() => new(member.Services.WaitingWrites, member.Time);

@@ -254,7 +254,7 @@ internal sealed record ServerOptions
         var (clientUrls, self) = (reader.Urls("listen-client-urls"), SelfOf(members, name));
         var tls = new TlsReader(settings, reader);
         var metrics = MetricsUrls.Read(settings, reader, [.. peers, .. clients], clientUrls.Exists(TlsReader.IsTls));
-        var kafka = KafkaSettings.ReadListeners(settings, [.. peers, .. clients, .. metrics.All]);
+        var kafka = QueueSettings.ReadListeners(settings, [.. peers, .. clients, .. metrics.All]);
         return new ServerOptions
         {
             Name = name,
@@ -352,10 +352,10 @@ internal sealed record ServerOptions
             $"from 1 to {RequestBytesLimit}");
         Require(TxnOperationsMax >= 1, nameof(TxnOperationsMax), $"{TxnOperationsMax}", "at least 1");
         Require(
-            KafkaDefaultPartitions is >= 0 and <= KafkaSettings.PartitionsMax,
+            KafkaDefaultPartitions is >= 0 and <= QueueSettings.PartitionsMax,
             nameof(KafkaDefaultPartitions),
             $"{KafkaDefaultPartitions}",
-            $"from 0 to {KafkaSettings.PartitionsMax}");
+            $"from 0 to {QueueSettings.PartitionsMax}");
         Require(QuotaBytes >= 1, nameof(QuotaBytes), $"{QuotaBytes}", "at least 1");
         Require(
             SegmentBytes / 4 >= RequestBytesMax + EntryOverheadBytes,
@@ -529,13 +529,13 @@ internal sealed record ServerOptions
         KafkaEndpoint = kafka.FirstOrDefault()?.Endpoint,
         KafkaAdvertised = kafka.FirstOrDefault()?.Advertised,
         KafkaListeners = [.. kafka.Skip(1)],
-        KafkaSessionTimeout = KafkaSettings.ReadSessionTimeout(settings),
-        KafkaGroupRetention = KafkaSettings.ReadGroupRetention(settings),
-        KafkaSkippedOffsets = KafkaSettings.ReadSkippedOffsets(settings),
-        KafkaProducersMax = reader.Number(KafkaSettings.Producers, 0, int.MaxValue),
-        KafkaRequiresReplicas = reader.Switch(KafkaSettings.RequireReplicas),
-        KafkaDefaultPartitions = (int)reader.Number(KafkaSettings.Partitions, 0, KafkaSettings.PartitionsMax),
+        KafkaSessionTimeout = QueueSettings.ReadSessionTimeout(settings),
+        KafkaGroupRetention = QueueSettings.ReadGroupRetention(settings),
+        KafkaSkippedOffsets = QueueSettings.ReadSkippedOffsets(settings),
+        KafkaProducersMax = reader.Number(QueueSettings.Producers, 0, int.MaxValue),
+        KafkaRequiresReplicas = reader.Switch(QueueSettings.RequireReplicas),
+        KafkaDefaultPartitions = (int)reader.Number(QueueSettings.Partitions, 0, QueueSettings.PartitionsMax),
         KafkaRebalanceDelay =
-            TimeSpan.FromMilliseconds(reader.Milliseconds(KafkaSettings.RebalanceDelay, 0, 60_000)),
+            TimeSpan.FromMilliseconds(reader.Milliseconds(QueueSettings.RebalanceDelay, 0, 60_000)),
     };
 }

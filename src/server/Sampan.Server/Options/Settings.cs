@@ -63,49 +63,49 @@ internal sealed class Settings
         },
         new()
         {
-            Name = KafkaSettings.Listen, Default = "",
+            Name = QueueSettings.Listen, Default = "",
             Help = "Address for Kafka clients of the message queue, such as 127.0.0.1:9092; none by default. "
                 + "Further listeners follow as ,NAME=ADDRESS.",
         },
         new()
         {
-            Name = KafkaSettings.Advertise, Default = "",
+            Name = QueueSettings.Advertise, Default = "",
             Help = "Host and port at which Kafka clients reach this member; by default, the listen address. "
                 + "Further listeners follow as ,NAME=HOST:PORT.",
         },
         new()
         {
-            Name = KafkaSettings.SessionTimeout, Default = "45s",
+            Name = QueueSettings.SessionTimeout, Default = "45s",
             Help = "Time without a heartbeat after which a consumer with group.protocol=consumer loses its partitions.",
         },
         new()
         {
-            Name = KafkaSettings.Partitions, Default = "3",
+            Name = QueueSettings.Partitions, Default = "3",
             Help = "Partitions of a topic that is created on first use; 0: clients must create topics explicitly.",
         },
         new()
         {
-            Name = KafkaSettings.RebalanceDelay, Default = "0",
+            Name = QueueSettings.RebalanceDelay, Default = "0",
             Help = "Milliseconds for which the first rebalance of a consumer group waits for another consumer.",
         },
         new()
         {
-            Name = KafkaSettings.RequireReplicas, Default = "true", IsSwitch = true,
+            Name = QueueSettings.RequireReplicas, Default = "true", IsSwitch = true,
             Help = "Refuse a topic that asks for more replicas than the cluster has; false: only warn.",
         },
         new()
         {
-            Name = KafkaSettings.SkipOffsets, Default = "0",
+            Name = QueueSettings.SkipOffsets, Default = "0",
             Help = "Offsets to skip after a restore, recovery or rescue; clock: they jump to the time.",
         },
         new()
         {
-            Name = KafkaSettings.GroupRetention, Default = "7d",
+            Name = QueueSettings.GroupRetention, Default = "7d",
             Help = "Time after which a consumer group without members and commits is deleted, with its offsets.",
         },
         new()
         {
-            Name = KafkaSettings.Producers, Default = "0",
+            Name = QueueSettings.Producers, Default = "0",
             Help = "Idempotent producers that all partitions remember together. With 0, it depends on the memory.",
         },
         new()

@@ -31,7 +31,7 @@ internal sealed class GroupViews(QueueStore queue)
 
     private async Task<JsonObject> ListAsync(MemberRequest request)
     {
-        var regions = new QueueRegions(queue, request.Cancellation);
+        var regions = new ConsoleQueueAccess(queue, request.Cancellation);
         var view = await regions.ReadCatalogAsync().ConfigureAwait(false);
         var groups = view.Topics.Count == 0 ? [] : await ReadGroupsAsync(request, name: null).ConfigureAwait(false);
         var only = request.Find("topic");
@@ -69,7 +69,7 @@ internal sealed class GroupViews(QueueStore queue)
         var (page, total) = request.SelectPage(
             Enumerable.Range(0, read.Statuses.Length).OrderByDescending(read.LagOf),
             number => $"{number} {read.Group.DescribeOwner(read.Topic.Name, number)}");
-        var regions = new QueueRegions(queue, request.Cancellation);
+        var regions = new ConsoleQueueAccess(queue, request.Cancellation);
         var rows = new List<JsonNode>();
         foreach (var number in page)
         {
@@ -96,7 +96,7 @@ internal sealed class GroupViews(QueueStore queue)
         request.RequirePermission(MayReset(request));
         var position = new ResetPosition("The position", request.Require("to").Trim(), queue.Time.GetUtcNow());
         var read = await ReadAsync(request).ConfigureAwait(false);
-        var regions = new QueueRegions(queue, request.Cancellation);
+        var regions = new ConsoleQueueAccess(queue, request.Cancellation);
         var offsets = new List<long>();
         var effect = default(ResetEffect);
         foreach (var (number, status) in read.Statuses.Index())
@@ -154,7 +154,7 @@ internal sealed class GroupViews(QueueStore queue)
     private async Task<GroupInTopic> ReadAsync(MemberRequest request)
     {
         var name = request.Require("group");
-        var regions = new QueueRegions(queue, request.Cancellation);
+        var regions = new ConsoleQueueAccess(queue, request.Cancellation);
         var topic = await regions.ReadTopicAsync(request.Require("topic")).ConfigureAwait(false);
         return await ReadGroupsAsync(request, name).ConfigureAwait(false) is [var group]
             ? new(group, topic, await regions.ReadStatusesAsync(topic).ConfigureAwait(false))

@@ -63,7 +63,7 @@ internal sealed class TopicViews(QueueStore queue)
 
     private async Task<JsonObject> ListAsync(MemberRequest request)
     {
-        var regions = new QueueRegions(queue, request.Cancellation);
+        var regions = new ConsoleQueueAccess(queue, request.Cancellation);
         var only = request.Find("topic");
         var visible = (await regions.ReadCatalogAsync().ConfigureAwait(false)).Topics
             .Where(topic => only is null || string.Equals(topic.Name, only, StringComparison.Ordinal))
@@ -89,7 +89,7 @@ internal sealed class TopicViews(QueueStore queue)
     {
         var name = request.Require("topic");
         request.RequirePermission(request.Rights.MayReceive(name));
-        var regions = new QueueRegions(queue, request.Cancellation);
+        var regions = new ConsoleQueueAccess(queue, request.Cancellation);
         var topic = await regions.ReadTopicAsync(name).ConfigureAwait(false);
         var search = new MessageSearch(regions, topic)
         {
@@ -134,7 +134,7 @@ internal sealed class TopicViews(QueueStore queue)
     {
         var name = request.Require("topic");
         request.RequirePermission(request.Rights.MayReceive(name));
-        var regions = new QueueRegions(queue, request.Cancellation);
+        var regions = new ConsoleQueueAccess(queue, request.Cancellation);
         var topic = await regions.ReadTopicAsync(name).ConfigureAwait(false);
         var partition = request.RequireNumber("partition", max: topic.Partitions - 1);
         var offset = request.RequireNumber("offset");
@@ -172,7 +172,7 @@ internal sealed class TopicViews(QueueStore queue)
         request.RequirePermission(isRetried ? MayRetry(request.Rights, name) : MayDelete(request.Rights, name));
 
         // A time limit must not leave the other letters in another order. Each step has one of its own.
-        var regions = new QueueRegions(queue, CancellationToken.None);
+        var regions = new ConsoleQueueAccess(queue, CancellationToken.None);
         var dead = await regions.ReadTopicAsync(name).ConfigureAwait(false);
         var retry = isRetried ? await regions.ReadTopicAsync(RetryTopicOf(name)).ConfigureAwait(false) : null;
         var partition = (int)request.RequireNumber("partition", max: dead.Partitions - 1);

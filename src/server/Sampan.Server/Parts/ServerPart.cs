@@ -17,7 +17,7 @@ internal abstract class ServerPart
     public IReadOnlyList<HostedGroup> Groups { get; init; } = [];
 
     /// <summary>Takes its addresses and checks its files, or throws a <see cref="ServerFailedException"/>.</summary>
-    public virtual void Listen(ClientTls? tls)
+    public virtual void Listen(ClientPortTls? tls)
     {
         // Most parts use the client port.
     }

@@ -21,7 +21,7 @@ internal static class OutboxHealth
         "Send fewer or smaller messages with writes, or give the members faster disks and more CPU time.");
 
     /// <summary>Writes the metrics with their current values.</summary>
-    public static void Write(MetricsText text, OutboxRelay relay, BackPressure pressure)
+    public static void Write(MetricsText text, RegionOutboxRelay relay, BackPressure pressure)
     {
         text.Counter(
             "sampan_outbox_messages_total",
@@ -46,9 +46,10 @@ internal static class OutboxHealth
     }
 
     /// <summary>Returns a problem for each topic whose messages have waited too long, and one for overload.</summary>
-    public static IEnumerable<Problem> FindProblems(OutboxRelay relay, BacklogJob backlog) => relay.ListHeld(_patience)
-        .Take(ProblemsMax).Select(held => Describe(held.Topic, held.Reason))
-        .Concat(backlog.WasBehind(_patience) ? [_overload] : []);
+    public static IEnumerable<Problem> FindProblems(RegionOutboxRelay relay, BacklogJob backlog) =>
+        relay.ListHeld(_patience)
+            .Take(ProblemsMax).Select(held => Describe(held.Topic, held.Reason))
+            .Concat(backlog.WasBehind(_patience) ? [_overload] : []);
 
     private static Problem Describe(string topic, string reason) => topic is HeldTopics.WrongKeys
         ? new(

@@ -34,7 +34,7 @@ internal sealed class QueuePart : ServerPart, IDisposable
     private readonly EtcdPart _etcd;
     private readonly QueueJobs _jobs;
     private readonly CompactionJob _compaction;
-    private readonly OutboxRelay _relay;
+    private readonly RegionOutboxRelay _relay;
     private readonly BacklogJob _backlog;
     private StoreKafka? _kafka;
 
@@ -45,7 +45,7 @@ internal sealed class QueuePart : ServerPart, IDisposable
         _etcd = etcd;
         _jobs = new QueueJobs(Store, member.Host, new ExpiryAlarms(alarms, member.Logger).ReportAsync);
         _compaction = new CompactionJob(Store, member.Host);
-        _relay = new OutboxRelay(Store, member.Host);
+        _relay = new RegionOutboxRelay(Store, member.Host);
         _backlog = new BacklogJob(Store, member.Host, _relay);
         member.Host.Questions.AnswerLater(Question.Backup, Store.Holds.AnswerAsync);
     }
@@ -53,7 +53,7 @@ internal sealed class QueuePart : ServerPart, IDisposable
     private QueueStore Store => _member.Queue;
 
     /// <inheritdoc/>
-    public override void Listen(ClientTls? tls)
+    public override void Listen(ClientPortTls? tls)
     {
         if (_member.Options.KafkaEndpoint is { } endpoint)
         {
@@ -100,7 +100,7 @@ internal sealed class QueuePart : ServerPart, IDisposable
         var catalog = await _etcd.HasGroupAsync(CatalogAccess.Id, cancellation).ConfigureAwait(false)
             ? await Store.Catalog.ReadViewAsync(cancellation).ConfigureAwait(false)
             : CatalogView.Empty;
-        return FrozenPart.Of(RecordKind.Topics, SavedTopics.Encode(catalog.Topics));
+        return FrozenPart.Of(ArchiveRecordKind.Topics, SavedTopics.Encode(catalog.Topics));
     }
 
     /// <inheritdoc/>
@@ -177,8 +177,8 @@ internal sealed class QueuePart : ServerPart, IDisposable
         Events = log,
         StoreId = options.Self.Id,
         ClusterId = options.ClusterId,
-        Address = KafkaSettings.AddressOf(options),
-        Listeners = KafkaSettings.ListenersOf(options),
+        Address = QueueSettings.AddressOf(options),
+        Listeners = QueueSettings.ListenersOf(options),
         SessionTimeout = options.KafkaSessionTimeout,
         DefaultPartitions = options.KafkaDefaultPartitions,
         ProducersMax = options.KafkaProducersMax > 0
@@ -211,7 +211,7 @@ internal sealed class QueuePart : ServerPart, IDisposable
             Severity.Warning,
             name,
             $"Member {name} has not announced the Kafka listener {listener.Name}, whose clients need all members.",
-            $"Add it to that member's {KafkaSettings.Listen}. `sampan upgrade status` must allow kafka-listeners.");
+            $"Add it to that member's {QueueSettings.Listen}. `sampan upgrade status` must allow kafka-listeners.");
 
     private IEnumerable<Problem> FindShortfalls() =>
         from topic in Store.Catalog.View.Topics

@@ -42,7 +42,7 @@ internal sealed class StoreKafka : IDisposable
     private readonly RateLimitedLog _refusals;
     private readonly RateLimitedLog _failures;
     private readonly ClientSockets _sockets = new();
-    private ClientTls? _tls;
+    private ClientPortTls? _tls;
 
     // For the log. If several threads write one at the same time, the log shows one of their texts.
     private string _lastRefusal = string.Empty;
@@ -85,10 +85,10 @@ internal sealed class StoreKafka : IDisposable
     ];
 
     /// <summary>Takes the address. Throws <see cref="ServerFailedException"/> if that fails.</summary>
-    public void Listen(ClientTls? clientTls)
+    public void Listen(ClientPortTls? clientTls)
     {
         _tls = _options.TlsClientEndpoints.Count > 0 ? clientTls : null;
-        _sockets.Listen([.. _listeners.Select(one => one.Endpoint)], "Kafka client", KafkaSettings.Listen);
+        _sockets.Listen([.. _listeners.Select(one => one.Endpoint)], "Kafka client", QueueSettings.Listen);
     }
 
     /// <summary>Declares the jobs that answer clients, and that close all connections when the store stops.</summary>
@@ -112,7 +112,7 @@ internal sealed class StoreKafka : IDisposable
         new(name, use.Used, max, use.Host is null ? null : $"the client at {use.Host}", remedy);
 
     private async Task AcceptAsync(
-        NamedListener port, StoreHost host, KafkaDiversion diversion, ClientTls? tls, CancellationToken stopping)
+        NamedListener port, StoreHost host, KafkaDiversion diversion, ClientPortTls? tls, CancellationToken stopping)
     {
         var connectionsMax = (int)Math.Min(ConnectionsMax, ClientConnections.MaxOf(OpenFiles.GetLimit()) / 2);
         var connections = new List<Task>();
@@ -155,7 +155,7 @@ internal sealed class StoreKafka : IDisposable
         string listener,
         StoreHost host,
         KafkaDiversion diversion,
-        ClientTls? tls,
+        ClientPortTls? tls,
         CancellationToken stopping)
     {
         // A client whose requests are always ready must not keep the loop from accepting others.

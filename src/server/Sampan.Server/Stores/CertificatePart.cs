@@ -12,7 +12,7 @@ internal sealed class CertificatePart(MemberCore member) : ServerPart
     private CertificateWarnings _warnings = new(clients: null, members: null, member.Time, member.Logger);
 
     /// <inheritdoc/>
-    public override void Listen(ClientTls? tls) => _warnings = new(
+    public override void Listen(ClientPortTls? tls) => _warnings = new(
         tls?.Certificates, (member.Host.Transport as SocketNetwork)?.Sockets.Certificates, member.Time, member.Logger);
 
     /// <inheritdoc/>

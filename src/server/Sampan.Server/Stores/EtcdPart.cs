@@ -120,7 +120,7 @@ internal sealed class EtcdPart : ServerPart, IRecordObserver, IDisposable
     /// <inheritdoc/>
     public override async Task<FrozenPart?> FreezeAsync(CancellationToken cancellation) =>
         (await ReadAsync(EtcdQueryKind.Backup, cancellation).ConfigureAwait(false)).View is EtcdBackup etcd
-            ? new FrozenPart(RecordKind.Etcd, etcd.Measure, etcd.Write, etcd)
+            ? new FrozenPart(ArchiveRecordKind.Etcd, etcd.Measure, etcd.Write, etcd)
             : throw new RaftException(RaftErrorCode.ReadFailed, RequestOutcome.NotApplied, "etcd's group has no state");
 
     /// <inheritdoc/>

@@ -39,7 +39,7 @@ internal static class StoreSettings
     /// Reads the certificates for clients; null if no client port uses TLS. Throws <see cref="InvalidDataException"/>
     /// with a sentence.
     /// </summary>
-    public static ClientTls? OpenClientTls(ServerOptions options, TimeProvider time, ILogger logger)
+    public static ClientPortTls? OpenClientTls(ServerOptions options, TimeProvider time, ILogger logger)
     {
         var hosts = options.ClientUrls.Select(url => UrlHost.Of(new Uri(url)))
             .Concat(options.TlsClientEndpoints.Select(endpoint => $"{endpoint.Address}"))
@@ -48,7 +48,7 @@ internal static class StoreSettings
         var folder = Path.Combine(Path.GetFullPath(options.DataPath), "fixtures", "client");
         return WithCertificate(
             options.ClientTls, [.. hosts], options.SelfSignedYears, time, folder) is { } settings
-            ? new ClientTls(settings, time, logger)
+            ? new ClientPortTls(settings, time, logger)
             : null;
     }
 

@@ -43,7 +43,7 @@ internal sealed class ClaimGrants(MemberCore member, EtcdPart etcd)
 
         foreach (var claim in claims)
         {
-            var permissions = ClaimRules.Grant(claim, [.. Users.Stored.Roles.Values], stored: [], isEnabled: false);
+            var permissions = NameClaimRules.Grant(claim, [.. Users.Stored.Roles.Values], stored: [], isEnabled: false);
             await PermitAsync(claim, permissions, cancellation).ConfigureAwait(false);
         }
     }
@@ -63,7 +63,7 @@ internal sealed class ClaimGrants(MemberCore member, EtcdPart etcd)
             // A former leader must not decide by roles or keys that have changed since.
             using var view = await ReadAsync(ReadConsistency.Linearizable, cancellation).ConfigureAwait(false);
             var stored = Array.FindAll(claim.Name.PrefixesIn(claim.Root), prefix => HasKeys(view, prefix));
-            var permissions = ClaimRules.Grant(claim, [.. Users.Stored.Roles.Values], stored, isEnabled: true);
+            var permissions = NameClaimRules.Grant(claim, [.. Users.Stored.Roles.Values], stored, isEnabled: true);
             await PermitAsync(claim, permissions, cancellation).ConfigureAwait(false);
         }
     }
@@ -78,7 +78,7 @@ internal sealed class ClaimGrants(MemberCore member, EtcdPart etcd)
             var keys = new List<KeyVersion>();
             foreach (var prefix in EarlierJobs.PrefixesIn(root))
             {
-                view.Range(ClaimRules.RangeOf(prefix), view.Revision, limit: 0, keys, out _);
+                view.Range(NameClaimRules.RangeOf(prefix), view.Revision, limit: 0, keys, out _);
             }
 
             summary = EarlierJobs.Summarize(keys.ConvertAll(one => one.Value))?.ToJson();
@@ -101,7 +101,7 @@ internal sealed class ClaimGrants(MemberCore member, EtcdPart etcd)
 
     private static bool HasKeys(MvccView view, string prefix)
     {
-        view.Count(ClaimRules.RangeOf(prefix), view.Revision, out var count);
+        view.Count(NameClaimRules.RangeOf(prefix), view.Revision, out var count);
         return count > 0;
     }
 
@@ -109,11 +109,11 @@ internal sealed class ClaimGrants(MemberCore member, EtcdPart etcd)
     {
         foreach (var role in Users.Stored.Roles.Values)
         {
-            foreach (var (root, claimant) in ClaimRules.ClaimantsOf(role))
+            foreach (var (root, claimant) in NameClaimRules.ClaimantsOf(role))
             {
                 var prefix = DeclaredName.ClaimsOf(root, claimant);
                 var keys = new List<KeyVersion>();
-                view.Range(ClaimRules.RangeOf(prefix), view.Revision, ClaimRules.PermissionsMax, keys, out _);
+                view.Range(NameClaimRules.RangeOf(prefix), view.Revision, NameClaimRules.PermissionsMax, keys, out _);
                 foreach (var key in keys)
                 {
                     if (DeclaredName.Parse(Encoding.UTF8.GetString(key.Key.Span)[prefix.Length..]) is { } name)

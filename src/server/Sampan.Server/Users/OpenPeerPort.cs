@@ -47,7 +47,7 @@ internal sealed class OpenPeerPort(MemberCore member, EtcdPart etcd) : ServerPar
     }
 
     /// <summary>Refuses the start if the settings have users.</summary>
-    public override void Listen(ClientTls? tls)
+    public override void Listen(ClientPortTls? tls)
     {
         if (HasUsers)
         {

@@ -27,7 +27,7 @@ internal sealed class UsersPart(MemberCore member, EtcdPart etcd) : ServerPart, 
     private string Folder => member.Options.UsersPath;
 
     /// <summary>Refuses a first start with wrong files. All members share the files, so a restart must work.</summary>
-    public override void Listen(ClientTls? tls)
+    public override void Listen(ClientPortTls? tls)
     {
         if (Read() is { } mistake && StoredStore.ReadIdentity(member.Options.DataPath, member.Files) is null)
         {

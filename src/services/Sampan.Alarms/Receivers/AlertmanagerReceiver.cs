@@ -28,7 +28,7 @@ internal sealed class AlertmanagerReceiver(
         address.Path = path.EndsWith(ApiPath, StringComparison.Ordinal) ? path : path + ApiPath;
         var json = JsonSerializer.Serialize([.. reports.Select(AlertOf)], AlarmJson.Readable.WebhookAlertArray);
         var token = settings.Token.Length > 0 ? settings.Token : null;
-        var answer = await Delivery.PostAsync(http, address.Uri, json, token, cancellation).ConfigureAwait(false);
+        var answer = await HttpDelivery.PostAsync(http, address.Uri, json, token, cancellation).ConfigureAwait(false);
 
         // The login page of a proxy has the status 200 too.
         if (answer.TrimStart().StartsWith('<'))

@@ -41,7 +41,8 @@ internal abstract class ChatReceiver(string name, ReceiverSettings settings, Ala
         var end = EndOf(reports);
         var text = PlainText.Lines(LinesOf(reports), TextBytesMax, TextBytesMax - Encoding.UTF8.GetByteCount(end));
         var body = BodyOf(text + end).ToJsonString();
-        var answer = await Delivery.PostAsync(http, new Uri(settings.Url), body, token: null, FindRefusal, cancellation)
+        var address = new Uri(settings.Url);
+        var answer = await HttpDelivery.PostAsync(http, address, body, token: null, FindRefusal, cancellation)
             .ConfigureAwait(false);
         if (!IsAccepted(answer))
         {

@@ -62,7 +62,8 @@ internal sealed class DingTalkReceiver : IAlarmReceiver
     {
         var address = AddressNow();
         var answer = Read(
-            await Delivery.PostAsync(_http, address, BodyOf(reports), token: null, cancellation).ConfigureAwait(false));
+            await HttpDelivery.PostAsync(_http, address, BodyOf(reports), token: null, cancellation)
+                .ConfigureAwait(false));
         if (answer.Errcode != 0)
         {
             var reason = PlainText.Name(WithoutSecrets(answer.Errmsg, address).Trim());

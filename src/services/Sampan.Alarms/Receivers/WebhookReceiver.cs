@@ -52,6 +52,6 @@ internal sealed class WebhookReceiver : IAlarmReceiver
         };
         var json = JsonSerializer.Serialize(message, AlarmJson.Readable.WebhookMessage);
         var token = _settings.Token.Length > 0 ? _settings.Token : null;
-        await Delivery.PostAsync(_http, new Uri(_settings.Url), json, token, cancellation).ConfigureAwait(false);
+        await HttpDelivery.PostAsync(_http, new Uri(_settings.Url), json, token, cancellation).ConfigureAwait(false);
     }
 }

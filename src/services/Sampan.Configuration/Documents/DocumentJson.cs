@@ -8,7 +8,7 @@ namespace Sampan.Documents;
 
 /// <summary>Reads and writes the JSON values in the cluster and in the last-good file.</summary>
 [JsonSerializable(typeof(DocumentState))]
-[JsonSerializable(typeof(InstanceRecord))]
+[JsonSerializable(typeof(ReleasesInUse))]
 [JsonSerializable(typeof(LastGoodValues))]
 [JsonSerializable(typeof(ReaderRecord))]
 [JsonSerializable(typeof(ReleaseTitle))]

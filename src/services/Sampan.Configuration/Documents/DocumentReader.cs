@@ -67,29 +67,29 @@ internal sealed class DocumentReader(EtcdConnection connection, string document,
     }
 
     /// <summary>Returns the running instances that use the document, by name.</summary>
-    public async Task<IReadOnlyList<InstanceStatus>> ReadInstancesAsync(CancellationToken cancellation)
+    public async Task<IReadOnlyList<InstanceReleases>> ReadInstancesAsync(CancellationToken cancellation)
     {
         var records = await connection.ReadAsync(EtcdRange.Prefix(_keys.Applied()), cancellation).ConfigureAwait(false);
         return
         [
             .. records.All.Values.OrderBy(record => record.Key, StringComparer.Ordinal)
-                .Select(StatusOf).OfType<InstanceStatus>(),
+                .Select(StatusOf).OfType<InstanceReleases>(),
         ];
     }
 
     /// <summary>
     /// Waits until each running instance uses a release or has rejected it. At the limit, returns what is known.
     /// </summary>
-    public Task<IReadOnlyList<InstanceStatus>> WaitForAsync(
+    public Task<IReadOnlyList<InstanceReleases>> WaitForAsync(
         int release, CancellationToken limit, CancellationToken cancellation) =>
         WaitForAsync(one => one.Uses(document, release) || one.Rejects(document, release), limit, cancellation);
 
     /// <summary>Waits until each running instance meets a condition. At the limit, returns what is known.</summary>
-    public async Task<IReadOnlyList<InstanceStatus>> WaitForAsync(
-        Func<InstanceStatus, bool> isDone, CancellationToken limit, CancellationToken cancellation)
+    public async Task<IReadOnlyList<InstanceReleases>> WaitForAsync(
+        Func<InstanceReleases, bool> isDone, CancellationToken limit, CancellationToken cancellation)
     {
         // Each record is read once, because a thousand instances can change theirs at the same time.
-        var instances = new SortedDictionary<string, InstanceStatus>(StringComparer.Ordinal);
+        var instances = new SortedDictionary<string, InstanceReleases>(StringComparer.Ordinal);
         var missing = new HashSet<string>(StringComparer.Ordinal);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(limit, cancellation);
         var cache = new KeyRangeCache(connection, EtcdRange.Prefix(_keys.Applied()));
@@ -124,10 +124,10 @@ internal sealed class DocumentReader(EtcdConnection connection, string document,
     }
 
     // Returns null if the instance does not use the document, or if its record is wrong.
-    private InstanceStatus? StatusOf(EtcdKeyValue record)
+    private InstanceReleases? StatusOf(EtcdKeyValue record)
     {
         var name = record.Key[_keys.Applied().Length..].Split('/', 2);
-        var read = RecordReader.Read(record, DocumentJson.Readable.InstanceRecord);
-        return read?.Releases.ContainsKey(document) == true ? new InstanceStatus(name[0], name[^1], read) : null;
+        var read = RecordReader.Read(record, DocumentJson.Readable.ReleasesInUse);
+        return read?.Releases.ContainsKey(document) == true ? new InstanceReleases(name[0], name[^1], read) : null;
     }
 }

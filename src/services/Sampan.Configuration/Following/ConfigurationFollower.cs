@@ -329,9 +329,9 @@ internal sealed class ConfigurationFollower : IAsyncDisposable
         return content;
     }
 
-    private InstanceRecord RecordOf(IReadOnlyList<LayerValues> accepted)
+    private ReleasesInUse RecordOf(IReadOnlyList<LayerValues> accepted)
     {
-        var record = new InstanceRecord { Labels = _labels };
+        var record = new ReleasesInUse { Labels = _labels };
         for (var i = 0; i < _options.Documents.Count; i++)
         {
             record.Releases[_layers[i].Name] = accepted[i].Release;

@@ -18,8 +18,8 @@ internal sealed class InstanceReport(EtcdSharedSession sessions, string key, Tim
         new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropOldest });
 
     /// <summary>Replaces the record soon.</summary>
-    public void Write(InstanceRecord record) => _records.Writer.TryWrite(JsonSerializer.Serialize(
-        record with { FormatMax = StoredRelease.ChangesFormat }, DocumentJson.Readable.InstanceRecord));
+    public void Write(ReleasesInUse record) => _records.Writer.TryWrite(JsonSerializer.Serialize(
+        record with { FormatMax = StoredRelease.ChangesFormat }, DocumentJson.Readable.ReleasesInUse));
 
     /// <summary>Writes records until it is canceled.</summary>
     public async Task RunAsync(CancellationToken cancellation)

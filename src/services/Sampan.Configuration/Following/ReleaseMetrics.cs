@@ -8,7 +8,7 @@ internal sealed class ReleaseMetrics
 {
     // Guards _record, which the meter reads on another thread.
     private readonly Lock _gate = new();
-    private InstanceRecord _record = new();
+    private ReleasesInUse _record = new();
 
     /// <summary>Adds the instruments to a meter.</summary>
     public ReleaseMetrics(Meter meter)
@@ -24,7 +24,7 @@ internal sealed class ReleaseMetrics
     }
 
     /// <summary>Replaces what is reported. The record does not change afterwards.</summary>
-    public void Update(InstanceRecord record)
+    public void Update(ReleasesInUse record)
     {
         lock (_gate)
         {
@@ -32,9 +32,9 @@ internal sealed class ReleaseMetrics
         }
     }
 
-    private IEnumerable<Measurement<int>> ReadEach(Func<InstanceRecord, string, int> read)
+    private IEnumerable<Measurement<int>> ReadEach(Func<ReleasesInUse, string, int> read)
     {
-        InstanceRecord record;
+        ReleasesInUse record;
         lock (_gate)
         {
             record = _record;

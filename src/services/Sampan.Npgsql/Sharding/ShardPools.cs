@@ -9,7 +9,8 @@ namespace Sampan.Sharding;
 /// <param name="create">Creates a data source.</param>
 /// <param name="time">The clock.</param>
 /// <param name="logger">The log.</param>
-internal sealed class ShardPools(Func<Route, NpgsqlDataSource> create, TimeProvider time, ILogger logger) : IDisposable
+internal sealed class ShardPools(Func<ShardRoute, NpgsqlDataSource> create, TimeProvider time, ILogger logger)
+    : IDisposable
 {
     /// <summary>How long an unused data source is kept.</summary>
     public static readonly TimeSpan IdleTime = TimeSpan.FromMinutes(10);
@@ -23,7 +24,7 @@ internal sealed class ShardPools(Func<Route, NpgsqlDataSource> create, TimeProvi
 
     // Guards the fields below, and the state of the pools.
     private readonly Lock _gate = new();
-    private readonly Dictionary<Route, ShardPool> _pools = [];
+    private readonly Dictionary<ShardRoute, ShardPool> _pools = [];
     private readonly Dictionary<string, IdlePools> _idle = new(StringComparer.Ordinal);
     private readonly Dictionary<(string Server, bool IsReadOnly), (long Time, NpgsqlException Cause)> _failures = [];
     private readonly Dictionary<string, long> _reportedAt = new(StringComparer.Ordinal);
@@ -56,7 +57,7 @@ internal sealed class ShardPools(Func<Route, NpgsqlDataSource> create, TimeProvi
     /// they do not accumulate.
     /// </summary>
     public async ValueTask<NpgsqlConnection> OpenAsync(
-        Route route, bool isReadOnly, bool isAsync, ReusedConnection? reused, CancellationToken cancellation)
+        ShardRoute route, bool isReadOnly, bool isAsync, ReusedConnection? reused, CancellationToken cancellation)
     {
         for (var attempt = 1; ; attempt++)
         {
@@ -122,14 +123,14 @@ internal sealed class ShardPools(Func<Route, NpgsqlDataSource> create, TimeProvi
     }
 
     /// <summary>The data source for the primary of a route. It does not connect.</summary>
-    public NpgsqlDataSource PrimaryOf(Route route) => SourceOf(Get(route, time.GetTimestamp()), isReadOnly: false);
+    public NpgsqlDataSource PrimaryOf(ShardRoute route) => SourceOf(Get(route, time.GetTimestamp()), isReadOnly: false);
 
     /// <summary>Closes the idle connections of these routes now, and the others when their use ends.</summary>
-    public void Clear(Func<Route, bool> isMatch) =>
+    public void Clear(Func<ShardRoute, bool> isMatch) =>
         Select((route, _) => isMatch(route), isRemoved: false).ForEach(Reset);
 
     /// <summary>Disposes the data sources of these routes. Connections in use stay open.</summary>
-    public void Remove(Func<Route, bool> isMatch) =>
+    public void Remove(Func<ShardRoute, bool> isMatch) =>
         Select((route, _) => isMatch(route), isRemoved: true).ForEach(source => source.Dispose());
 
     /// <summary>Disposes the data sources that were not used for <see cref="IdleTime"/>.</summary>
@@ -173,7 +174,7 @@ internal sealed class ShardPools(Func<Route, NpgsqlDataSource> create, TimeProvi
         (source as NpgsqlMultiHostDataSource)?.ClearDatabaseStates();
     }
 
-    private ShardPool Get(Route route, bool isReadOnly)
+    private ShardPool Get(ShardRoute route, bool isReadOnly)
     {
         var now = time.GetTimestamp();
         lock (_gate)
@@ -195,7 +196,7 @@ internal sealed class ShardPools(Func<Route, NpgsqlDataSource> create, TimeProvi
         }
     }
 
-    private ShardPool Get(Route route, long now)
+    private ShardPool Get(ShardRoute route, long now)
     {
         lock (_gate)
         {
@@ -213,7 +214,7 @@ internal sealed class ShardPools(Func<Route, NpgsqlDataSource> create, TimeProvi
 
     // Counts a connection that was opened. Returns the loaded types if this request must check them. A retry always
     // does, because the check of its previous attempt can have failed.
-    private string? Take(Route route, ShardPool pool, NpgsqlConnection connection, bool isRetry)
+    private string? Take(ShardRoute route, ShardPool pool, NpgsqlConnection connection, bool isRetry)
     {
         var (now, host) = (time.GetTimestamp(), (connection.Host, connection.Port));
         string? loaded = null;
@@ -320,7 +321,7 @@ internal sealed class ShardPools(Func<Route, NpgsqlDataSource> create, TimeProvi
         return emptied is not null;
     }
 
-    private List<NpgsqlDataSource> Select(Func<Route, ShardPool, bool> isMatch, bool isRemoved)
+    private List<NpgsqlDataSource> Select(Func<ShardRoute, ShardPool, bool> isMatch, bool isRemoved)
     {
         lock (_gate)
         {

@@ -52,13 +52,13 @@ internal sealed class ShardRouter(ShardMap map, ShardPools pools, TimeProvider t
     /// Where the next connection to a shard goes. The server that is about to close the shard gets no pooled
     /// connections: running transactions then end by themselves, and new ones wait for the move.
     /// </summary>
-    public Route RouteOf(string shard)
+    public ShardRoute RouteOf(string shard)
     {
         lock (_gate)
         {
             var places = _map.Places.GetValueOrDefault(shard) ?? throw Unknown(_map, shard);
             var server = _found.GetValueOrDefault(shard) ?? places[0];
-            return new Route(
+            return new ShardRoute(
                 shard,
                 _map.DatabaseOf(shard),
                 server,
@@ -119,7 +119,7 @@ internal sealed class ShardRouter(ShardMap map, ShardPools pools, TimeProvider t
     private static void Block(Task task) => task.GetAwaiter().GetResult();
 
     // Work that began for a removed tenant must not continue in the database of a new tenant with the same name.
-    private Route RouteOf(string shard, string? database) =>
+    private ShardRoute RouteOf(string shard, string? database) =>
         RouteOf(shard) is var route
         && string.Equals(database ?? route.Database, route.Database, StringComparison.Ordinal)
             ? route
@@ -127,7 +127,7 @@ internal sealed class ShardRouter(ShardMap map, ShardPools pools, TimeProvider t
                 $"The database {database} no longer belongs to \"{shard}\".", shard, isRetryable: false);
 
     // Returns when another attempt makes sense.
-    private async Task WaitAsync(Route failed, long since, CancellationToken cancellation)
+    private async Task WaitAsync(ShardRoute failed, long since, CancellationToken cancellation)
     {
         var (shard, known) = (failed.Shard, Map);
         var search = Join(failed);
@@ -155,7 +155,7 @@ internal sealed class ShardRouter(ShardMap map, ShardPools pools, TimeProvider t
             isRetryable: true);
     }
 
-    private ShardSearch Join(Route failed)
+    private ShardSearch Join(ShardRoute failed)
     {
         ShardSearch? search;
         lock (_gate)

@@ -6,7 +6,7 @@ namespace Sampan.Sharding;
 /// Asks all servers for the database of a shard until one has it. Each question starts a process on the server, so all
 /// waiting requests share one search. A server that does not answer delays no other.
 /// </summary>
-internal sealed class ShardSearch(ShardPools pools, ShardMap map, Route failed, TimeProvider time)
+internal sealed class ShardSearch(ShardPools pools, ShardMap map, ShardRoute failed, TimeProvider time)
 {
     private const int IntervalsPerWait = 20;
 

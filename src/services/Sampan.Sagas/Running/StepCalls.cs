@@ -20,7 +20,7 @@ internal sealed class StepCalls(
     private readonly Dictionary<string, IStepCode> _codes = definition.Steps.Where(step => step.Record.Wait is null)
         .ToDictionary(step => step.Record.Name, step => step.Create(provider), StringComparer.Ordinal);
 
-    private readonly Dictionary<string, ResultType?> _results = definition.Steps.ToDictionary(
+    private readonly Dictionary<string, StepResultType?> _results = definition.Steps.ToDictionary(
         step => step.Record.Name, step => step.Result?.Invoke(provider), StringComparer.Ordinal);
 
     private readonly Dictionary<string, Func<JsonElement, string?>?> _items = definition.Steps.ToDictionary(

@@ -25,7 +25,7 @@ internal static class LossWarnings
 
     /// <summary>Returns the application's JSON options, which log the lost properties of derived results.</summary>
     public static JsonSerializerOptions? ForResults(IServiceProvider? provider) =>
-        ResultType.OptionsOf(provider) is { } json ? _watched.GetOrAdd(json, Watch, provider) : null;
+        StepResultType.OptionsOf(provider) is { } json ? _watched.GetOrAdd(json, Watch, provider) : null;
 
     private static JsonSerializerOptions Watch(JsonSerializerOptions json, IServiceProvider? provider)
     {

@@ -21,7 +21,7 @@ internal sealed record StepDefinition(SagaStepRecord Record, Func<IServiceProvid
     public HttpRequests? Http { get; init; }
 
     /// <summary>Creates the type of the result; null if any JSON is accepted, or the step has no result.</summary>
-    public Func<IServiceProvider, ResultType>? Result { get; init; }
+    public Func<IServiceProvider, StepResultType>? Result { get; init; }
 
     /// <summary>The type of the value for which the step waits; null if its signal has none.</summary>
     public Type? SignalType { get; init; }

@@ -21,7 +21,7 @@ internal sealed class StepEndpoint<
     public StepEndpoint(IServiceProvider services)
     {
         _step = new TransactionalStep<T, TStep>(services);
-        _json = ResultType.JsonOf<T>(
+        _json = StepResultType.JsonOf<T>(
             StrictJson.From(services.GetRequiredService<IOptions<JsonOptions>>().Value.SerializerOptions));
         var subject = $"input of the step {typeof(TStep).Name}";
         SagaInput<T>.RequireNoFields($"The {subject}", _json);

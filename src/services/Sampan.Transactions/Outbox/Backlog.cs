@@ -78,11 +78,11 @@ internal sealed class Backlog(
     }
 
     /// <summary>Waits for answers until a time has passed, and returns the rows that were acknowledged.</summary>
-    public async Task<List<OutboxRow>> CollectAsync(TimeSpan wait)
+    public async Task<List<SqlOutboxRow>> CollectAsync(TimeSpan wait)
     {
         await Task.WhenAll(_sending.Values.Select(Task (one) => one.Task)).WaitAsync(wait, time, stop)
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        List<OutboxRow> sent = [];
+        List<SqlOutboxRow> sent = [];
         foreach (var (chain, (task, _)) in _sending.Where(one => one.Value.Task.IsCompleted).ToList())
         {
             var outcome = await task.ConfigureAwait(false);
@@ -98,7 +98,7 @@ internal sealed class Backlog(
         return sent;
     }
 
-    private static KnownRow Describe(OutboxRow row) => new(
+    private static KnownRow Describe(SqlOutboxRow row) => new(
         (row.Topic, row.Message?.Key, row.Message?.Key is null ? row.Id : 0),
         row.Characters,
         row.Message?.Id,
@@ -146,7 +146,7 @@ internal sealed class Backlog(
     private bool IsDue(ChainKey chain) => !_sending.ContainsKey(chain)
         && (!_failed.TryGetValue(chain, out var failure) || time.GetElapsedTime(failure.At) >= _retryDelay);
 
-    private async Task<Outcome> SendAsync(List<OutboxRow> rows)
+    private async Task<Outcome> SendAsync(List<SqlOutboxRow> rows)
     {
         var begin = time.GetTimestamp();
         var entries = rows.Select(row => row.Message).TakeWhile(one => one is not null).OfType<OutboxEntry>().ToArray();
@@ -171,12 +171,12 @@ internal sealed class Backlog(
 
         return new(rows[..sent], Failure: null);
 
-        static string NameOf(OutboxRow row) => FormattableString.Invariant($"the row {row.Id} of sampan_outbox");
+        static string NameOf(SqlOutboxRow row) => FormattableString.Invariant($"the row {row.Id} of sampan_outbox");
     }
 
     private readonly record struct KnownRow(ChainKey Chain, int Characters, string? Id, string? Root);
 
-    private sealed record Outcome(List<OutboxRow> Sent, RowFailure? Failure);
+    private sealed record Outcome(List<SqlOutboxRow> Sent, RowFailure? Failure);
 
     private sealed record RowFailure(long Row, string Reason, bool IsForeign = false);
 }

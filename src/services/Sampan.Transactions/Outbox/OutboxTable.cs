@@ -172,9 +172,9 @@ internal sealed class OutboxTable(
         Sql.ReadNumbersAsync($"select id from sampan_outbox order by id {Dialect.Limit(count)}");
 
     /// <summary>Reads rows in the order of their IDs, up to <see cref="CharactersMax"/>.</summary>
-    public async Task<List<OutboxRow>> ReadAsync(IReadOnlyList<long> ids)
+    public async Task<List<SqlOutboxRow>> ReadAsync(IReadOnlyList<long> ids)
     {
-        List<OutboxRow> rows = [];
+        List<SqlOutboxRow> rows = [];
         var size = 0;
         if (ids.Count > 0)
         {

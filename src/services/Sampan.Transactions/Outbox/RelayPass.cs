@@ -94,6 +94,6 @@ internal sealed class RelayPass(Backlog backlog, TimeProvider time, Cancellation
         }
         while (backlog.IsSending && !isLast);
 
-        static (long, string, string?) IdentityOf(OutboxRow row) => (row.Id, row.Topic, row.Message?.Id);
+        static (long, string, string?) IdentityOf(SqlOutboxRow row) => (row.Id, row.Topic, row.Message?.Id);
     }
 }

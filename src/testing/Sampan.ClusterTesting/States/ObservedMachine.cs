@@ -82,7 +82,7 @@ internal sealed class ObservedMachine<TState> : IStateMachine
             var digest = Encoding.UTF8.GetBytes(_run.JsonOf(_machine.State));
             byte[] name = [.. BitConverter.GetBytes(_lastIndex), .. digest];
             return new FrozenFiles(
-                (SnapshotFiles.State, new(name)), (SnapshotFiles.Sessions, new(_machine.Sessions.Encode())));
+                (TypedSnapshotFiles.State, new(name)), (TypedSnapshotFiles.Sessions, new(_machine.Sessions.Encode())));
         }
 
         using var frozen = (FrozenFiles)_machine.BeginSnapshot();
@@ -96,9 +96,9 @@ internal sealed class ObservedMachine<TState> : IStateMachine
     {
         if (_run.Disk is { } disk)
         {
-            _lastIndex = BitConverter.ToUInt64(SnapshotFiles.Read(snapshot, SnapshotFiles.State));
+            _lastIndex = BitConverter.ToUInt64(TypedSnapshotFiles.Read(snapshot, TypedSnapshotFiles.State));
             _machine.State = disk.Open(_store, _group, _lastIndex);
-            _machine.Sessions.Decode(SnapshotFiles.Read(snapshot, SnapshotFiles.Sessions));
+            _machine.Sessions.Decode(TypedSnapshotFiles.Read(snapshot, TypedSnapshotFiles.Sessions));
         }
         else
         {

@@ -145,7 +145,7 @@ internal sealed class DiskFaults
     private bool TryDamage(SimulatedStore store, FaultKind kind)
     {
         // The loss of the newer of two snapshots does not cost the store.
-        var mayHit = kind == FaultKind.NewerSnapshotDamaged ? !store.IsDamaged : Membership.CanLose(_world, [store]);
+        var mayHit = kind == FaultKind.NewerSnapshotDamaged ? !store.IsDamaged : DiskLossRules.CanLose(_world, [store]);
         var isHit = mayHit && store.MayHit(kind) && TryInflict(store, kind);
         if (isHit)
         {

@@ -198,7 +198,7 @@ internal sealed class FaultPlan
             if (store == _scripts.Target || _prng.Chance(1, 2))
             {
                 away.Add(store);
-                if (!Membership.CanLose(_world, away))
+                if (!DiskLossRules.CanLose(_world, away))
                 {
                     away.Remove(store);
                 }

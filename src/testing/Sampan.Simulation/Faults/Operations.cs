@@ -245,7 +245,7 @@ internal sealed class Operations
             var group = isHarmless ? AnyOf(leader.Group) ?? leader.Group : leader.Group;
             var steps = wanted.Steps.Select(WithoutReplica);
             var change = group.ChangeMembershipAsync(new MembershipChange(steps), CancellationToken.None);
-            _world.Changes.Add(new OpenChange(leader.Store, leader.Store.ProcessRun, AwaitAsync(change)));
+            _world.Changes.Add(new RequestedChange(leader.Store, leader.Store.ProcessRun, AwaitAsync(change)));
             if (mayCut && _prng.Chance(1, 3))
             {
                 PlanCut(leader.Store);
@@ -296,7 +296,7 @@ internal sealed class Operations
             }
         }
 
-        return Membership.IsSound(_world, _world.Checkers[leader.Group.Id].History, voters);
+        return DiskLossRules.IsSound(_world, _world.Checkers[leader.Group.Id].History, voters);
     }
 
     // Every store accepts requests for the leader.

@@ -3,7 +3,7 @@ namespace Sampan.Linearizability;
 /// <summary>The result of a check, in total and for each partition.</summary>
 internal sealed class CheckResult
 {
-    internal CheckResult(CheckOutcome outcome, IReadOnlyList<PartitionResult> partitions)
+    internal CheckResult(CheckOutcome outcome, IReadOnlyList<PartitionVerdict> partitions)
     {
         Outcome = outcome;
         Partitions = partitions;
@@ -19,10 +19,10 @@ internal sealed class CheckResult
     /// The partitions in the order of their first operations. The check stops at the first one that is not
     /// linearizable, so others may be <see cref="CheckOutcome.Unknown"/>.
     /// </summary>
-    public IReadOnlyList<PartitionResult> Partitions { get; }
+    public IReadOnlyList<PartitionVerdict> Partitions { get; }
 
     /// <summary>The partition that is not linearizable, if any.</summary>
-    public PartitionResult? Failure =>
+    public PartitionVerdict? Failure =>
         Partitions.FirstOrDefault(partition => partition.Outcome == CheckOutcome.NotLinearizable);
 
     /// <summary>Model steps over all partitions and rounds.</summary>

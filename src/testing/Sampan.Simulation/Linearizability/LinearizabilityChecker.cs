@@ -54,7 +54,7 @@ internal static class LinearizabilityChecker
         CheckOptions options)
         where TInput : notnull
     {
-        var results = new List<PartitionResult>();
+        var results = new List<PartitionVerdict>();
         var parts = new List<List<Operation<TInput, TOutput>>>();
         Split(model, operations, results, parts);
         var cache = new ConfigurationCache();
@@ -96,7 +96,7 @@ internal static class LinearizabilityChecker
 
     private static SearchEnd Try<TState, TInput, TOutput>(
         PartitionSearch<TState, TInput, TOutput> search,
-        PartitionResult result,
+        PartitionVerdict result,
         long steps)
         where TInput : notnull
     {
@@ -122,7 +122,7 @@ internal static class LinearizabilityChecker
     private static void Split<TState, TInput, TOutput>(
         IModel<TState, TInput, TOutput> model,
         IReadOnlyList<Operation<TInput, TOutput>> operations,
-        List<PartitionResult> results,
+        List<PartitionVerdict> results,
         List<List<Operation<TInput, TOutput>>> parts)
         where TInput : notnull
     {
@@ -149,7 +149,7 @@ internal static class LinearizabilityChecker
             {
                 place = parts.Count;
                 parts.Add([]);
-                results.Add(new PartitionResult(key) { UnknownReason = "not tried" });
+                results.Add(new PartitionVerdict(key) { UnknownReason = "not tried" });
                 whole = key is null ? place : whole;
                 if (key is not null)
                 {
@@ -161,7 +161,7 @@ internal static class LinearizabilityChecker
         }
     }
 
-    private static CheckResult Sum(List<PartitionResult> results)
+    private static CheckResult Sum(List<PartitionVerdict> results)
     {
         var outcome = CheckOutcome.Linearizable;
         foreach (var result in results)

@@ -12,7 +12,7 @@ namespace Sampan.Simulation.Network;
 internal sealed class StorePair
 {
     private readonly SimulatedNetwork _network;
-    private readonly StreamEnd[] _ends = [new(), new()];
+    private readonly ConnectionEnd[] _ends = [new(), new()];
     private ulong _lastEpoch;
     private ulong _openEpoch;
     private bool _isConnecting;
@@ -250,7 +250,7 @@ internal sealed class StorePair
         Open(_ends[1], handshake.Second, First, firstBoot);
     }
 
-    private void Open(StreamEnd end, SimulatedTransport transport, StoreId other, BootId boot)
+    private void Open(ConnectionEnd end, SimulatedTransport transport, StoreId other, BootId boot)
     {
         // A newer connection closes the older one before its first message is delivered.
         if (end.Connection is { } older)
@@ -272,7 +272,7 @@ internal sealed class StorePair
         }
     }
 
-    private void Notice(StreamEnd end, ulong epoch)
+    private void Notice(ConnectionEnd end, ulong epoch)
     {
         if (end.Epoch == epoch && end.Connection is { } connection)
         {
@@ -284,7 +284,7 @@ internal sealed class StorePair
         Connect();
     }
 
-    private void Deliver(StreamEnd receiver, int lane, StoreMessage message)
+    private void Deliver(ConnectionEnd receiver, int lane, StoreMessage message)
     {
         var epoch = _openEpoch;
         var isToFirst = receiver == _ends[0];
@@ -303,7 +303,7 @@ internal sealed class StorePair
         }
     }
 
-    private void Arrive(StreamEnd receiver, ulong epoch, StoreMessage message)
+    private void Arrive(ConnectionEnd receiver, ulong epoch, StoreMessage message)
     {
         if (receiver.Epoch == epoch && receiver.Connection is { } connection && _network.Now <= receiver.LostAfter
             && receiver.Transport is { IsAlive: true } transport)

@@ -69,7 +69,7 @@ internal sealed class StoreLifecycle : IWorkerAlarm
                 world.Shape.CompactsToDurableStates)
             : null;
         Machines = new SimulatedMachines(owner.Id, world.Part, world.Machine, world.Checkers, saves);
-        Events = new StoreEvents(world, owner.Id, _image, Process);
+        Events = new CheckedStoreEvents(world, owner.Id, _image, Process);
         _options = DrawOptions(world, owner, prng);
         var workers = prng.Chance(1, 4)
             ? StoreThreads.For(processors: 16)
@@ -88,7 +88,7 @@ internal sealed class StoreLifecycle : IWorkerAlarm
     public SimulatedMachines Machines { get; }
 
     /// <summary>Its events.</summary>
-    public StoreEvents Events { get; }
+    public CheckedStoreEvents Events { get; }
 
     /// <summary>Its groups, once it runs.</summary>
     public IGroupDirectory? Groups { get; private set; }

@@ -7,13 +7,13 @@ namespace Sampan.Simulation.Workloads;
 /// <summary>A group handle of a process run that tracks its requests.</summary>
 internal sealed class WatchedGroup : IRaftGroup
 {
-    private readonly OpenRequests _requests;
+    private readonly UnansweredRequests _requests;
     private readonly SimulatedStore _store;
     private readonly ulong _processRun;
     private readonly IRaftGroup _door;
 
     /// <summary>Wraps a group handle.</summary>
-    public WatchedGroup(OpenRequests requests, SimulatedStore store, IRaftGroup raftGroup)
+    public WatchedGroup(UnansweredRequests requests, SimulatedStore store, IRaftGroup raftGroup)
     {
         _requests = requests;
         _store = store;
@@ -47,7 +47,7 @@ internal sealed class WatchedGroup : IRaftGroup
 
     /// <inheritdoc/>
     public ValueTask ChangeMembershipAsync(MembershipChange change, CancellationToken cancellation) =>
-        new(Watch(OpenRequests.Change, _door.ChangeMembershipAsync(change, cancellation).AsTask(), cancellation));
+        new(Watch(UnansweredRequests.Change, _door.ChangeMembershipAsync(change, cancellation).AsTask(), cancellation));
 
     /// <inheritdoc/>
     public ValueTask TransferLeadershipAsync(ReplicaId target, CancellationToken cancellation) =>

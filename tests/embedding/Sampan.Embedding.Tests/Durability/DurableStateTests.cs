@@ -191,7 +191,8 @@ public sealed class DurableStateTests : IDisposable
         _faults.BeforeCommand = _ => _faults.BeforeCommit = _ => throw new IOException("the disk is full");
         Assert.Equal(5, await stock.ProposeAsync(new Stock.Add("a", 5)));
         await _log.WhenAsync("the disk is full");
-        Assert.NotEqual(HealthStatus.Healthy, (await new StoreHealth(cluster.Store(1)).CheckHealthAsync(new())).Status);
+        var health = await new StoreHealthCheck(cluster.Store(1)).CheckHealthAsync(new());
+        Assert.NotEqual(HealthStatus.Healthy, health.Status);
         await cluster.StopAsync(1);
 
         _faults.BeforeCommit = _ => { };

@@ -244,7 +244,7 @@ internal static class CrashPointScripts
     private static void Roll(CrashWorld world, ulong group, int segments)
     {
         var path = world.Files.List(world.LogPath).Last(name => name.EndsWith(".log", StringComparison.Ordinal));
-        Assert.True(FileNames.TrySegment(path, out var last));
+        Assert.True(LogFileNames.TrySegment(path, out var last));
         while (!world.Files.FileExists($"{world.LogPath}/{last + (ulong)segments:x16}.log"))
         {
             var held = world.Model.Groups[group];

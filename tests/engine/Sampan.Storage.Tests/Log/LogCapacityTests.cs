@@ -5,7 +5,7 @@ using Sampan.MultiRaft.Abstractions;
 using Sampan.Storage.Identity;
 using Sampan.Storage.Log;
 using Sampan.Testing.Files;
-using FileNames = Sampan.Storage.Log.FileNames;
+using FileNames = Sampan.Storage.Log.LogFileNames;
 
 namespace Sampan.Storage.Tests.Log;
 
@@ -125,9 +125,9 @@ public sealed class LogCapacityTests
             last = log.LastBatch;
         }
 
-        var newest = disk.List(LogScripts.Folder).Last(name => FileNames.TrySegment(name, out _));
-        Assert.True(FileNames.TrySegment(newest, out var sequence));
-        var path = $"{LogScripts.Folder}/{FileNames.Segment(sequence + 1)}";
+        var newest = disk.List(LogScripts.Folder).Last(name => LogFileNames.TrySegment(name, out _));
+        Assert.True(LogFileNames.TrySegment(newest, out var sequence));
+        var path = $"{LogScripts.Folder}/{LogFileNames.Segment(sequence + 1)}";
         using (var file = disk.Open(path, FileOpenMode.CreateNew))
         {
             var header = new byte[64 * 1024];

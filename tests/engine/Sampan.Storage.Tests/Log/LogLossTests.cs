@@ -4,7 +4,7 @@ using Sampan.Model;
 using Sampan.MultiRaft.Abstractions;
 using Sampan.Storage.Log;
 using Sampan.Testing.Files;
-using FileNames = Sampan.Storage.Log.FileNames;
+using FileNames = Sampan.Storage.Log.LogFileNames;
 
 namespace Sampan.Storage.Tests.Log;
 
@@ -176,7 +176,7 @@ public sealed class LogLossTests
     }
 
     private static ulong Sequence(string name) =>
-        FileNames.TrySegment(name, out var sequence) ? sequence : throw new ArgumentException(name, nameof(name));
+        LogFileNames.TrySegment(name, out var sequence) ? sequence : throw new ArgumentException(name, nameof(name));
 
     private static List<string> Segments(SimulatedFileSystem disk) =>
         [.. disk.Clone().List(LogScripts.Folder).Where(name => name.EndsWith(".log", StringComparison.Ordinal))];

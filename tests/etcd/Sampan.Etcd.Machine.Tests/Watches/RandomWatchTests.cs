@@ -140,8 +140,8 @@ public sealed class RandomWatchTests
             return new Event
             {
                 Type = version.IsTombstone ? Protocol.Mvcc.Event.Types.EventType.Delete : default,
-                Kv = RangeReads.ToKeyValue(version, withValue: true),
-                PrevKv = found is [var previous] ? RangeReads.ToKeyValue(previous, withValue: true) : null,
+                Kv = RangeRequests.ToKeyValue(version, withValue: true),
+                PrevKv = found is [var previous] ? RangeRequests.ToKeyValue(previous, withValue: true) : null,
             };
         }
 

@@ -48,7 +48,7 @@ internal sealed class CompactedReplica : TimeProvider, IDisposable
 
     public static string Show(ReadOnlyMemory<byte> batches) => string.Join(
         ' ',
-        from message in BatchParser.Split(batches).SelectMany(BatchReader.Read)
+        from message in BatchParser.Split(batches).SelectMany(BatchMessageReader.Read)
         select $"{message.Offset}:{Encoding.UTF8.GetString(message.Key.GetValueOrDefault().Span)}"
             + (message.Value is { } value ? $"={Encoding.UTF8.GetString(value.Span[..1])}" : string.Empty));
 

@@ -34,7 +34,7 @@ public sealed class CompactionTests : IDisposable
         Assert.Equal("1:b=2 3:=4 4:=5 7:a=8 8:c=9", _leader.Compact());
         var first = Replica.Read(0, maxBytes: 1).Bytes;
         Assert.Equal(compression, RecordBatch.Compression(first));
-        Assert.Equal([1001, 1003, 1004], BatchReader.Read(first).Select(message => message.Timestamp));
+        Assert.Equal([1001, 1003, 1004], BatchMessageReader.Read(first).Select(message => message.Timestamp));
         Assert.Equal("7:a=8 8:c=9", CompactedReplica.Show(Replica.Read(5, maxBytes: 1).Bytes));
         Assert.Equal([5, 2, 0], ((long[])[0, 7, 9]).Select(_leader.Status.CountFrom));
         Assert.True(Replica.Checkpoint());

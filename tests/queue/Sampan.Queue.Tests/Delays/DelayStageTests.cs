@@ -221,6 +221,6 @@ public sealed class DelayStageTests : IDisposable
     [
         .. Enumerable.Range(0, Orders.Partitions)
             .SelectMany(number => BatchParser.Split(_replica.ReadAll(new PartitionId(Orders.Id, number))))
-            .SelectMany(BatchReader.Read),
+            .SelectMany(BatchMessageReader.Read),
     ];
 }

@@ -156,5 +156,5 @@ public sealed class ServiceRequestTests
         Assert.Equal(milliseconds, GoDuration.Read(text)?.TotalMilliseconds);
 
     private static ConsulService Read(string json) =>
-        ServiceRequests.ReadService(JsonFields.Parse(Encoding.UTF8.GetBytes(json)), "10.0.0.7");
+        ServiceRequests.ReadService(ConsulFields.Parse(Encoding.UTF8.GetBytes(json)), "10.0.0.7");
 }

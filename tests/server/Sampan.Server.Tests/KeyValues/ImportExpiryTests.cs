@@ -22,7 +22,7 @@ public sealed class ImportExpiryTests : IDisposable
         KeyValue[] pairs = [new("a", "1", 0) { ExpiresAt = end }];
         var progress = new KeyProgress(TextWriter.Null, 1, TimeProvider.System);
 
-        await KeyWriter.RunAsync(keys, pairs.ToAsyncEnumerable(), 1, progress, new DelayedWrite(), default);
+        await BulkKeyWriter.RunAsync(keys, pairs.ToAsyncEnumerable(), 1, progress, new DelayedWrite(), default);
 
         var (path, at) = (Path.Combine(_folder, "keys.txt"), $"--endpoints={member.Options.ClientUrls[0]}");
         Assert.Equal("a\t1", (await CommandRun.OfAsync("kv", "scan", at)).Output.Trim());

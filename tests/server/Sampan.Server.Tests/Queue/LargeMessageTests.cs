@@ -68,7 +68,7 @@ public sealed class LargeMessageTests : IDisposable
     {
         const int Bytes = 2_000_000;
         var large = new ByteBudget(3 * Bytes);
-        using BatchBuffer first = new(large), second = new(large);
+        using FetchBuffer first = new(large), second = new(large);
         await first.ReserveLargeAsync(large, Bytes, default);
         var memory = first.GetMemory();
         first.Dispose();

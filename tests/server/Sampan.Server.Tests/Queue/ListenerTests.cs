@@ -65,12 +65,12 @@ public sealed class ListenerTests : IDisposable
     public void The_settings_pair_addresses_by_their_names()
     {
         var options = TestStore.From(
-            (KafkaSettings.Listen, "127.0.0.1:9092, b=[::1]:9094,a=127.0.0.1:9093"),
-            (KafkaSettings.Advertise, "a=kafka.example:443"));
+            (QueueSettings.Listen, "127.0.0.1:9092, b=[::1]:9094,a=127.0.0.1:9093"),
+            (QueueSettings.Advertise, "a=kafka.example:443"));
 
-        Assert.Equal(new DnsEndPoint("127.0.0.1", 9092), KafkaSettings.AddressOf(options));
+        Assert.Equal(new DnsEndPoint("127.0.0.1", 9092), QueueSettings.AddressOf(options));
         Assert.Equal<KafkaListener>(
-            [new("a", "kafka.example", 443), new("b", "::1", 9094)], KafkaSettings.ListenersOf(options));
+            [new("a", "kafka.example", 443), new("b", "::1", 9094)], QueueSettings.ListenersOf(options));
     }
 
     public void Dispose() => Directory.Delete(_folder, recursive: true);

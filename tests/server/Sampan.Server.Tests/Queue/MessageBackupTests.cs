@@ -86,7 +86,7 @@ public sealed class MessageBackupTests : IDisposable
         }
 
         var backup = new MessageBackup(queue, member.Server.Host, member.Server.Member.Backups, true, default);
-        var kinds = new List<RecordKind>();
+        var kinds = new List<ArchiveRecordKind>();
         Assert.True(await backup.TryFreezeAsync(() => Task.FromResult(true)));
         var topic = Assert.Single(queue.Catalog.View.Topics);
         var machine = await queue.ReadLatestAsync(new GroupId(topic.Regions[0]), default);
@@ -97,7 +97,12 @@ public sealed class MessageBackupTests : IDisposable
             kinds.Add(part.Kind);
             return Task.CompletedTask;
         });
-        Assert.Equal([RecordKind.Messages, RecordKind.Partition, RecordKind.Offsets, RecordKind.Omissions], kinds);
+        Assert.Equal(
+            [
+                ArchiveRecordKind.Messages, ArchiveRecordKind.Partition, ArchiveRecordKind.Offsets,
+                ArchiveRecordKind.Omissions,
+            ],
+            kinds);
         Assert.False(queue.Holds.KeepsFiles);
     }
 

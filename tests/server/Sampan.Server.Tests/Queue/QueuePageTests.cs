@@ -87,7 +87,7 @@ public sealed class QueuePageTests : IDisposable
         _http.BaseAddress = new Uri(member.Options.ClientUrls[0]);
         await member.Server.Queue.EnsureAsync(CancellationToken.None);
         await member.Server.Queue.CreateTopicAsync("a", 3, [], isDryRun: false, CancellationToken.None);
-        var regions = new QueueRegions(member.Server.Queue, default);
+        var regions = new ConsoleQueueAccess(member.Server.Queue, default);
         var topic = await regions.ReadTopicAsync("a");
         int[] counts = [45, 0, 23];
         foreach (var (number, count) in counts.Index().Where(one => one.Item > 0))

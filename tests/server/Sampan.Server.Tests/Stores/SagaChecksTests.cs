@@ -22,7 +22,7 @@ public sealed class SagaChecksTests
 
     public SagaChecksTests()
     {
-        _sagas = new SagaStore(new SagaKeys("/sampan", "transfer"), new MemoryStorage(_time), warnings: null);
+        _sagas = new SagaStore(new SagaKeys("/sampan", "transfer"), new MemorySagaStorage(_time), warnings: null);
         _checks = Lead();
     }
 

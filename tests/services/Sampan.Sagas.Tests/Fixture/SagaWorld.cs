@@ -15,14 +15,14 @@ namespace Sampan.Sagas.Tests.Fixture;
 /// </summary>
 internal sealed class SagaWorld : ISagaStorage, IAsyncDisposable
 {
-    private readonly MemoryStorage _keys;
+    private readonly MemorySagaStorage _keys;
     private readonly List<SagaHost> _hosts = [];
     private int _requests;
 
     public SagaWorld(SteppedTime? time = null)
     {
         Time = time ?? new SteppedTime();
-        _keys = new MemoryStorage(Time);
+        _keys = new MemorySagaStorage(Time);
         Store = new SagaStore(new SagaKeys("/sampan", "transfer"), this, warnings: null);
     }
 

@@ -145,10 +145,10 @@ internal sealed class ListWriters(string map, string endpoint, string[] firstMap
     private async Task<string> CallAsync(int writer, string user, bool isAppend)
     {
         OperationId id;
-        TransactionStep step;
+        HistoryStep step;
         lock (_gate)
         {
-            step = isAppend ? TransactionStep.Append(user, ++_elements) : TransactionStep.ReadList(user, null);
+            step = isAppend ? HistoryStep.Append(user, ++_elements) : HistoryStep.ReadList(user, null);
             id = _history.Invoke(_history.Count, new Transaction(step));
         }
 
@@ -163,7 +163,7 @@ internal sealed class ListWriters(string map, string endpoint, string[] firstMap
                     break;
                 case [WriterProgram.Done, .. var items]:
                     var elements = items.Select(item => long.Parse(item, CultureInfo.InvariantCulture));
-                    _history.Complete(id, new Transaction(TransactionStep.ReadList(user, elements)));
+                    _history.Complete(id, new Transaction(HistoryStep.ReadList(user, elements)));
                     break;
                 case [WriterProgram.Refused, ..]:
                     _history.Fail(id);

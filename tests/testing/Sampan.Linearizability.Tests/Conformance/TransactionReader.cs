@@ -29,18 +29,18 @@ internal sealed class TransactionReader
 
     private Transaction TransactionOf(EdnValue value, bool isAnswered)
     {
-        var steps = new List<TransactionStep>();
+        var steps = new List<HistoryStep>();
         foreach (var step in value.Items)
         {
             var (action, key, operand) = (step.Items[0].Content, step.Items[1].Content, step.Items[2]);
             switch (action)
             {
                 case "append":
-                    steps.Add(TransactionStep.Append(key, NumberOf(operand) ?? 0));
+                    steps.Add(HistoryStep.Append(key, NumberOf(operand) ?? 0));
                     break;
                 case "r" or "read":
                     var elements = operand.Items.Select(item => NumberOf(item) ?? 0);
-                    steps.Add(TransactionStep.ReadList(key, isAnswered ? elements : null));
+                    steps.Add(HistoryStep.ReadList(key, isAnswered ? elements : null));
                     break;
                 default:
                     throw new FormatException($"unknown step {action}");

@@ -75,7 +75,8 @@ public sealed class ConfigurationCacheTests
     private CacheAnswer Visit(ulong hash, int state, int openReturn, int[] missing, int[] unanswered) =>
         _cache.Visit(Make(hash, state, openReturn, missing, unanswered), long.MaxValue);
 
-    private static Configuration Make(ulong hash, int state, int openReturn, int[] missing, int[] unanswered) => new()
+    private static SearchConfiguration Make(
+        ulong hash, int state, int openReturn, int[] missing, int[] unanswered) => new()
     {
         Hash = hash,
         State = state,

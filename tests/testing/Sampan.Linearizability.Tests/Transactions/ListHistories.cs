@@ -20,12 +20,12 @@ internal static class ListHistories
         string Key() => keys > 0
             ? $"k{prng.NextBelow(keys)}"
             : $"k{rotation / AppendsAKey}.{prng.NextBelow(KeysAtOnce)}";
-        TransactionStep Step()
+        HistoryStep Step()
         {
             rotation++;
             return prng.Chance(1, 2)
-                ? TransactionStep.Append(Key(), next++)
-                : TransactionStep.ReadList(Key(), null);
+                ? HistoryStep.Append(Key(), next++)
+                : HistoryStep.ReadList(Key(), null);
         }
 
         var lists = new Dictionary<string, List<long>>();
@@ -42,7 +42,7 @@ internal static class ListHistories
         }.Make(transactions, clients: keys > 0 ? 3 : 10);
         if (keys > 0)
         {
-            var all = Enumerable.Range(0, keys).Select(key => TransactionStep.ReadList($"k{key}", null)).ToArray();
+            var all = Enumerable.Range(0, keys).Select(key => HistoryStep.ReadList($"k{key}", null)).ToArray();
             var id = history.Invoke(99, new Transaction(all));
             history.Complete(id, Apply(lists, new Transaction(all)));
         }
@@ -52,7 +52,7 @@ internal static class ListHistories
 
     private static Transaction Apply(Dictionary<string, List<long>> lists, Transaction input)
     {
-        var steps = new List<TransactionStep>();
+        var steps = new List<HistoryStep>();
         foreach (var step in input.Steps)
         {
             if (!lists.TryGetValue(step.Key, out var list))
@@ -67,7 +67,7 @@ internal static class ListHistories
             }
             else
             {
-                steps.Add(TransactionStep.ReadList(step.Key, list));
+                steps.Add(HistoryStep.ReadList(step.Key, list));
             }
         }
 
@@ -77,7 +77,7 @@ internal static class ListHistories
     // Returns a slightly outdated read, or one in reverse order.
     private static Transaction Lie(Prng prng, Transaction truth) => new(truth.Steps.Select(step =>
         step.Elements is { Count: > 0 } elements && prng.Chance(2, 3)
-            ? TransactionStep.ReadList(
+            ? HistoryStep.ReadList(
                 step.Key, prng.Chance(3, 4) ? elements.SkipLast(1) : elements.Reverse())
             : step));
 }

@@ -16,7 +16,7 @@ internal sealed class ListStore
     public (ListStore State, Transaction Output) Apply(Transaction input)
     {
         var lists = new Dictionary<string, long[]>(_lists);
-        var steps = new List<TransactionStep>();
+        var steps = new List<HistoryStep>();
         foreach (var step in input.Steps)
         {
             var list = lists.GetValueOrDefault(step.Key, []);
@@ -27,7 +27,7 @@ internal sealed class ListStore
             }
             else
             {
-                steps.Add(TransactionStep.ReadList(step.Key, list));
+                steps.Add(HistoryStep.ReadList(step.Key, list));
             }
         }
 

@@ -54,10 +54,10 @@ public sealed class RandomTransactionTests(ITestOutputHelper output)
     public void One_stale_read_in_a_large_history_is_found()
     {
         var history = ListHistories.Draw(new Prng(2), 20_000, keys: 0, lies: 0, losses: 1);
-        var append = history.Invoke(1, new Transaction(TransactionStep.Append("late", 1)));
+        var append = history.Invoke(1, new Transaction(HistoryStep.Append("late", 1)));
         history.Complete(append, history[append].Input);
-        var read = history.Invoke(2, new Transaction(TransactionStep.ReadList("late", null)));
-        history.Complete(read, new Transaction(TransactionStep.ReadList("late", [])));
+        var read = history.Invoke(2, new Transaction(HistoryStep.ReadList("late", null)));
+        history.Complete(read, new Transaction(HistoryStep.ReadList("late", [])));
         var anomaly = Assert.Single(ListAppendChecker.Check(history).Anomalies);
         Assert.Equal("G-single-realtime", anomaly.Name);
         Assert.Equal([append, read], anomaly.Cycle.Select(dependency => dependency.From).OrderBy(id => id.Index));

@@ -33,7 +33,7 @@ internal sealed class TransactionHistory
     /// <summary>Invokes a transaction. The results of its reads are ignored.</summary>
     public OperationId Invoke(string steps, int process = 0) =>
         History.Invoke(process, new Transaction(Parse(steps).Select(
-            step => step.Action == TransactionAction.ReadList ? TransactionStep.ReadList(step.Key, null) : step)));
+            step => step.Action == TransactionAction.ReadList ? HistoryStep.ReadList(step.Key, null) : step)));
 
     /// <summary>Completes a transaction.</summary>
     public void Complete(OperationId id, string steps) => History.Complete(id, new Transaction(Parse(steps)));
@@ -42,7 +42,7 @@ internal sealed class TransactionHistory
     public IEnumerable<string> ListAnomalies() =>
         ListAppendChecker.Check(History).Anomalies.Select(anomaly => anomaly.Name);
 
-    private static IEnumerable<TransactionStep> Parse(string steps)
+    private static IEnumerable<HistoryStep> Parse(string steps)
     {
         foreach (var step in steps.Split(';', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries))
         {
@@ -50,8 +50,8 @@ internal sealed class TransactionHistory
             var numbers = words.Skip(2).Select(word => long.Parse(word, CultureInfo.InvariantCulture)).ToArray();
             yield return words[0] switch
             {
-                "append" => TransactionStep.Append(words[1], numbers[0]),
-                "r" => TransactionStep.ReadList(words[1], numbers),
+                "append" => HistoryStep.Append(words[1], numbers[0]),
+                "r" => HistoryStep.ReadList(words[1], numbers),
                 _ => throw new FormatException(step),
             };
         }

@@ -52,7 +52,7 @@ internal sealed class FetchRequest(QueueStore store, ByteBudget responses, ByteB
 
         // librdkafka begins with the first partition whose offset it knows. A wait would delay all the others.
         wait = led.TrueForAll(partition => call.Cursors.ContainsKey(partition.Id)) ? wait : TimeSpan.Zero;
-        var buffer = new BatchBuffer(responses);
+        var buffer = new FetchBuffer(responses);
         try
         {
             var bytes = await ReadAllAsync(call, led, bytesMax, buffer, cancellation).ConfigureAwait(false);
@@ -131,7 +131,7 @@ internal sealed class FetchRequest(QueueStore store, ByteBudget responses, ByteB
     // After OFFSET_OUT_OF_RANGE, a client skips or repeats messages. So a leader that may not have applied everything
     // must catch up before it gives this answer.
     private async ValueTask<int> ReadAllAsync(
-        KafkaCall call, List<Fetched> led, int bytesMax, BatchBuffer buffer, CancellationToken cancellation)
+        KafkaCall call, List<Fetched> led, int bytesMax, FetchBuffer buffer, CancellationToken cancellation)
     {
         var ahead = led.FindAll(partition => Math.Max(partition.Offset, partition.FirstOffset)
             > store.Machines.Find(partition.Region)?.GetStatus(partition.Id).NextOffset);
@@ -189,7 +189,7 @@ internal sealed class FetchRequest(QueueStore store, ByteBudget responses, ByteB
     }
 
     // Returns the size of the first batch if it does not fit; otherwise 0.
-    private int ReadBatches(KafkaCall call, Fetched partition, int bytesMax, BatchBuffer buffer)
+    private int ReadBatches(KafkaCall call, Fetched partition, int bytesMax, FetchBuffer buffer)
     {
         if (!store.Leads(partition.Region)
             || store.Machines.Find(partition.Region) is not { State.IsRestored: false } machine)

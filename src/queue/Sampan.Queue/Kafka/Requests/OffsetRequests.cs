@@ -32,7 +32,7 @@ internal sealed class OffsetRequests(QueueStore store, ByteBudget large)
         await Partitions.BeginAsync(store, led.Where(one => one.FirstOffset > 0), cancellation).ConfigureAwait(false);
 
         // A search by time reads a whole batch.
-        using var reserved = new BatchBuffer(large);
+        using var reserved = new FetchBuffer(large);
         if (led.Where(search => search.Wanted is not (Latest or Earliest)).Max(search => search.Topic?.BatchBytesMax)
             is > RecordBatch.SizeBytesMax and int bytes)
         {
@@ -103,7 +103,7 @@ internal sealed class OffsetRequests(QueueStore store, ByteBudget large)
             .ToHashSet();
         var topics = store.Catalog.View.Topics
             .Where(topic => call.Rights.MaySee(topic.Name))
-            .Select(topic => new TopicPartitions<Named>(topic.Name, [.. Enumerable
+            .Select(topic => new RequestedTopic<Named>(topic.Name, [.. Enumerable
                 .Range(0, topic.Partitions)
                 .Where(number => wanted?.Contains((topic.Name, number)) != false)
                 .Select(number => new Named(number) { Topic = topic })
@@ -133,7 +133,7 @@ internal sealed class OffsetRequests(QueueStore store, ByteBudget large)
     {
         try
         {
-            return BatchReader.Read(batch)
+            return BatchMessageReader.Read(batch)
                 .Where(message => message.Offset >= from && message.Timestamp >= timestamp)
                 .Select(message => ((long, long)?)(message.Offset, message.Timestamp))
                 .FirstOrDefault();
@@ -154,7 +154,7 @@ internal sealed class OffsetRequests(QueueStore store, ByteBudget large)
         var (low, high) = (-1L, status.MaxTimestamp);
         try
         {
-            low = buffer.WrittenCount == 0 ? low : BatchReader.Read(buffer.WrittenMemory)
+            low = buffer.WrittenCount == 0 ? low : BatchMessageReader.Read(buffer.WrittenMemory)
                 .Where(message => message.Offset >= start).Select(message => message.Timestamp).Append(low).Max();
         }
         catch (InvalidDataException)

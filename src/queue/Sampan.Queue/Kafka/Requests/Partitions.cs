@@ -9,12 +9,12 @@ namespace Sampan.Queue.Kafka.Requests;
 internal static class Partitions
 {
     /// <summary>Reads an array of topics, each with an array of partitions.</summary>
-    public static List<TopicPartitions<T>> Read<T>(KafkaReader request, Func<T> read)
+    public static List<RequestedTopic<T>> Read<T>(KafkaReader request, Func<T> read)
         where T : RequestedPartition =>
-        request.ReadStructs(() => new TopicPartitions<T>(request.ReadString(), request.ReadStructs(read)));
+        request.ReadStructs(() => new RequestedTopic<T>(request.ReadString(), request.ReadStructs(read)));
 
     /// <summary>Writes an array of topics. The action writes the fields of a partition after its number.</summary>
-    public static void Write<T>(KafkaWriter response, List<TopicPartitions<T>> topics, Action<T> write)
+    public static void Write<T>(KafkaWriter response, List<RequestedTopic<T>> topics, Action<T> write)
         where T : RequestedPartition => response.WriteStructs(topics, topic =>
         {
             response.WriteString(topic.Name);
@@ -29,7 +29,7 @@ internal static class Partitions
     /// Returns the partitions that exist, that the caller may use and that this member leads. The others get an error.
     /// </summary>
     public static async ValueTask<List<T>> FindLedAsync<T>(
-        QueueStore store, List<TopicPartitions<T>> topics, Func<string, bool> mayUse, CancellationToken cancellation)
+        QueueStore store, List<RequestedTopic<T>> topics, Func<string, bool> mayUse, CancellationToken cancellation)
         where T : RequestedPartition
     {
         var (view, ifUnknown) = (CatalogView.Empty, KafkaError.UnknownTopicOrPartition);

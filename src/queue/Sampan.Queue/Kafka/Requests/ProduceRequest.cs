@@ -200,7 +200,7 @@ internal sealed class ProduceRequest(QueueStore store)
     {
         try
         {
-            return BatchReader.Read(batch).Max(message => message.Timestamp);
+            return BatchMessageReader.Read(batch).Max(message => message.Timestamp);
         }
         catch (InvalidDataException)
         {
@@ -353,7 +353,7 @@ internal sealed class ProduceRequest(QueueStore store)
     }
 
     // librdkafka retries most errors silently, and shows only the code of the others.
-    private void ReportRefusals(KafkaCall call, TopicPartitions<Batch> topic)
+    private void ReportRefusals(KafkaCall call, RequestedTopic<Batch> topic)
     {
         foreach (var batch in topic.Partitions.Where(batch => batch.Error != KafkaError.None))
         {

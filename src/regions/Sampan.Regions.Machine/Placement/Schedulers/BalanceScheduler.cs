@@ -22,12 +22,12 @@ internal static class BalanceScheduler
             : FindSpace(overview, stores) ?? FindLeader(overview, stores) ?? FindReplica(overview, stores);
     }
 
-    private static Decide? FindLeader(ClusterOverview overview, StoreLoad[] stores) => overview.SpreadsLeaders
+    private static Decide? FindLeader(ClusterOverview overview, PlannedLoad[] stores) => overview.SpreadsLeaders
         ? FindBusyLeader(overview, stores) ?? FindIdleLeader(overview, stores)
         : GatherScheduler.FindNext(overview, stores);
 
     // A disk that is almost full comes before the load.
-    private static Decide? FindSpace(ClusterOverview overview, StoreLoad[] stores)
+    private static Decide? FindSpace(ClusterOverview overview, PlannedLoad[] stores)
     {
         var percent = overview.Options.FreePercent;
         foreach (var fullest in stores.Where(store => !store.KeepsFree(percent)))
@@ -47,7 +47,7 @@ internal static class BalanceScheduler
         return null;
     }
 
-    private static Decide? FindBusyLeader(ClusterOverview overview, StoreLoad[] stores)
+    private static Decide? FindBusyLeader(ClusterOverview overview, PlannedLoad[] stores)
     {
         var mean = stores.Sum(store => store.Requests) / stores.Length;
         var least = Math.Max(1, mean * overview.Options.ImbalancePercent / 100);
@@ -74,7 +74,7 @@ internal static class BalanceScheduler
     }
 
     // Idle leaders follow the numbers of leaders, not the load: many would move whenever one region gets requests.
-    private static Decide? FindIdleLeader(ClusterOverview overview, StoreLoad[] stores)
+    private static Decide? FindIdleLeader(ClusterOverview overview, PlannedLoad[] stores)
     {
         var least = Math.Max(1, stores.Average(store => store.Led) * overview.Options.ImbalancePercent / 100);
         var byLeaders = stores.OrderByDescending(store => store.Led).ThenBy(store => store.Id).ToArray();
@@ -99,7 +99,7 @@ internal static class BalanceScheduler
     }
 
     // No voter of the busiest store's regions is on an idle one, so one gets a replica there. The leader follows.
-    private static Decide? FindLoadedReplica(ClusterOverview overview, StoreLoad[] byLoad, long least)
+    private static Decide? FindLoadedReplica(ClusterOverview overview, PlannedLoad[] byLoad, long least)
     {
         var busiest = byLoad[0];
         foreach (var idlest in byLoad.Reverse().Where(store => busiest.Requests - store.Requests > least))
@@ -121,7 +121,7 @@ internal static class BalanceScheduler
         return null;
     }
 
-    private static Decide? FindReplica(ClusterOverview overview, StoreLoad[] stores)
+    private static Decide? FindReplica(ClusterOverview overview, PlannedLoad[] stores)
     {
         var mean = stores.Average(store => store.Fill);
         var byFill = stores.OrderByDescending(store => store.Fill).ThenBy(store => store.Id).ToArray();
@@ -152,7 +152,7 @@ internal static class BalanceScheduler
                 }
             }
 
-            bool IsMuchEmptier(StoreLoad store) =>
+            bool IsMuchEmptier(PlannedLoad store) =>
                 (fullest.Fill - store.Fill) * 100 > mean * overview.Options.ImbalancePercent;
         }
 
@@ -166,7 +166,7 @@ internal static class BalanceScheduler
         .MinBy(region => Math.Abs(gap - (2 * ClusterOverview.LoadOf(region))));
 
     // The voter that a store can replace: not the leader, and on the fullest disk. 0 means none.
-    private static ulong FindLeaving(ClusterOverview overview, ReportedRegion region, StoreLoad next) =>
+    private static ulong FindLeaving(ClusterOverview overview, ReportedRegion region, PlannedLoad next) =>
         !overview.AllowsLeaderOn(overview.Rules.Find(region), next.Id)
             ? 0
             : region.Voters
@@ -174,7 +174,7 @@ internal static class BalanceScheduler
                 .OrderByDescending(voter => overview.Find(voter)?.Fill)
                 .FirstOrDefault();
 
-    private static bool MayReplace(ClusterOverview overview, ReportedRegion region, ulong leaving, StoreLoad next)
+    private static bool MayReplace(ClusterOverview overview, ReportedRegion region, ulong leaving, PlannedLoad next)
     {
         if (!region.HasContents || !region.Voters.Contains(leaving) || region.Voters.Contains(next.Id)
             || region.Learners.Contains(next.Id) || !overview.CanTake(next, region)
@@ -191,13 +191,13 @@ internal static class BalanceScheduler
     }
 
     private static Decide Replace(
-        ClusterOverview overview, ReportedRegion region, ulong leaving, StoreLoad next, string reason) =>
+        ClusterOverview overview, ReportedRegion region, ulong leaving, PlannedLoad next, string reason) =>
         Decide.For(
             region,
             Goal.OfMembers(region.Voters.Where(voter => voter != leaving).Append(next.Id), region.Learners),
             reason);
 
-    private static string ReasonOf(StoreLoad busiest, StoreLoad idlest) =>
+    private static string ReasonOf(PlannedLoad busiest, PlannedLoad idlest) =>
         $"{busiest.Store.Name} leads {busiest.Led} regions with {busiest.Requests} requests/s, "
         + $"and {idlest.Store.Name} {idlest.Led} with {idlest.Requests}";
 }

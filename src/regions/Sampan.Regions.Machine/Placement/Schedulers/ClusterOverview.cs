@@ -26,9 +26,9 @@ internal sealed class ClusterOverview
     // A store that has just stopped leads nothing, so it would get leaders. Each attempt blocks a region's writes.
     private static readonly TimeSpan _answerTime = TimeSpan.FromMilliseconds(500);
 
-    private readonly List<StoreLoad> _stores = [];
-    private readonly List<StoreLoad> _learners = [];
-    private readonly Dictionary<ulong, StoreLoad> _byId = [];
+    private readonly List<PlannedLoad> _stores = [];
+    private readonly List<PlannedLoad> _learners = [];
+    private readonly Dictionary<ulong, PlannedLoad> _byId = [];
     private readonly HashSet<ulong> _targets = [];
     private readonly int _zones;
     private readonly List<(KnownRegion Region, ReportedRegion Report)> _free = [];
@@ -106,7 +106,7 @@ internal sealed class ClusterOverview
     internal RuleTable Rules { get; }
 
     /// <summary>The stores of the cluster, by ID.</summary>
-    internal IReadOnlyCollection<StoreLoad> Stores => _stores;
+    internal IReadOnlyCollection<PlannedLoad> Stores => _stores;
 
     /// <summary>The learners of the cluster that may only be on their way to becoming voters.</summary>
     internal IReadOnlyCollection<ulong> Joining { get; init; } = [];
@@ -133,22 +133,23 @@ internal sealed class ClusterOverview
     internal IReadOnlyList<(KnownRegion Region, ReportedRegion Report)> FreeRegions => _free;
 
     /// <summary>Finds a store of the cluster; null if it was removed.</summary>
-    internal StoreLoad? Find(ulong store) => _byId.GetValueOrDefault(store);
+    internal PlannedLoad? Find(ulong store) => _byId.GetValueOrDefault(store);
 
     /// <summary>Whether a store gets no new replicas or leaders, because it does not answer.</summary>
-    internal bool IsSilent(StoreLoad store) => store.Silence >= Options.SilentAfter;
+    internal bool IsSilent(PlannedLoad store) => store.Silence >= Options.SilentAfter;
 
     /// <summary>Whether a store can get leaders and voters.</summary>
-    internal bool IsAvailable(StoreLoad store) => store.Store.IsAvailable && !store.Store.IsLearner && !IsSilent(store);
+    internal bool IsAvailable(PlannedLoad store) =>
+        store.Store.IsAvailable && !store.Store.IsLearner && !IsSilent(store);
 
     /// <summary>Whether a store is a learner of the cluster that holds all regions of a rule.</summary>
     internal bool HoldsAll(ulong store, PlacementRule rule) =>
         Find(store)?.Store is { IsLearner: true } learner && rule.IsCopiedTo(learner);
 
     /// <summary>Finds a learner of the cluster that lacks its copy of a region; null if there is none.</summary>
-    internal StoreLoad? FindLearnerWithout(ReportedRegion region, PlacementRule rule)
+    internal PlannedLoad? FindLearnerWithout(ReportedRegion region, PlacementRule rule)
     {
-        StoreLoad? found = null;
+        PlannedLoad? found = null;
         foreach (var store in _learners)
         {
             if (rule.IsCopiedTo(store.Store) && !IsSilent(store) && !Joining.Contains(store.Id)
@@ -181,7 +182,7 @@ internal sealed class ClusterOverview
     }
 
     /// <summary>Whether a store is available, and has answered just now.</summary>
-    internal bool IsAnswering(StoreLoad store) => IsAvailable(store) && store.Silence < _answerTime;
+    internal bool IsAnswering(PlannedLoad store) => IsAvailable(store) && store.Silence < _answerTime;
 
     /// <summary>
     /// Whether a store may lead the regions of a rule. Clients reach a queue region only through a leader with Kafka's
@@ -196,7 +197,7 @@ internal sealed class ClusterOverview
     /// Whether a store can become the leader of a region now. A store that gets replicas may still install the snapshot
     /// of this one, and clients would wait for that.
     /// </summary>
-    internal bool MayLead(ReportedRegion region, StoreLoad store) =>
+    internal bool MayLead(ReportedRegion region, PlannedLoad store) =>
         store.Changes == 0 && region.Voters.Contains(store.Id) && AllowsLeaderOn(Rules.Find(region), store.Id);
 
     /// <summary>Whether Kafka's clients can connect to a store.</summary>
@@ -236,7 +237,7 @@ internal sealed class ClusterOverview
         !region.HasContents || region.RequestsPerSecond < IdleRequests ? 0 : region.RequestsPerSecond;
 
     /// <summary>Whether a store can get a replica of a region now.</summary>
-    internal bool CanTake(StoreLoad store, ReportedRegion region) =>
+    internal bool CanTake(PlannedLoad store, ReportedRegion region) =>
         store.Store.IsAvailable && !IsSilent(store)
         && (!NeedsTransfer(region)
             || store.Changes < (IsQueue ? 1 : Options.ChangesPerStoreMax * (LacksCopy(region) ? 2 : 1)))
@@ -246,7 +247,7 @@ internal sealed class ClusterOverview
     /// Whether a store has the space for a replica. A queue region without messages needs none, or no topic could be
     /// created on a disk that still accepts messages.
     /// </summary>
-    internal bool HasSpaceFor(StoreLoad store, ReportedRegion region) =>
+    internal bool HasSpaceFor(PlannedLoad store, ReportedRegion region) =>
         (IsQueue && region.Bytes == 0) || store.HasSpaceFor(region.Bytes, Options.FreePercent);
 
     /// <summary>Counts a queue region that does not exist yet.</summary>
@@ -296,7 +297,7 @@ internal sealed class ClusterOverview
                 zones.TryAdd(name, zone);
             }
 
-            var load = new StoreLoad(store, zone, silence.GetValueOrDefault(store.Report.Store));
+            var load = new PlannedLoad(store, zone, silence.GetValueOrDefault(store.Report.Store));
             _stores.Add(load);
             _byId.Add(load.Id, load);
         }

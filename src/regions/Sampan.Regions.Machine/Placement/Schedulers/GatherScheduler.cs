@@ -14,7 +14,7 @@ internal static class GatherScheduler
     private static readonly TimeSpan _decisionRest = TimeSpan.FromMinutes(10);
 
     /// <summary>Finds the next decision among the stores that answer; null if no leader should move.</summary>
-    public static Decide? FindNext(ClusterOverview overview, StoreLoad[] stores)
+    public static Decide? FindNext(ClusterOverview overview, PlannedLoad[] stores)
     {
         if (overview.IsWindow)
         {
@@ -50,7 +50,7 @@ internal static class GatherScheduler
     }
 
     // The measurements lag behind the decisions, so the store must have room for all work of the other leaders.
-    private static bool HasRoom(ClusterOverview overview, StoreLoad target)
+    private static bool HasRoom(ClusterOverview overview, PlannedLoad target)
     {
         var measured = overview.Usage.Stores;
         var others = new List<StoreUsage>();

@@ -110,7 +110,7 @@ internal sealed class MemberPlan
         }
     }
 
-    private void AddCopyOn(StoreLoad learner)
+    private void AddCopyOn(PlannedLoad learner)
     {
         if (_overview.CanTake(learner, _region))
         {
@@ -248,7 +248,7 @@ internal sealed class MemberPlan
             .FirstOrDefault();
     }
 
-    private IEnumerable<StoreLoad> FindOthers(bool isVoter) =>
+    private IEnumerable<PlannedLoad> FindOthers(bool isVoter) =>
         _overview.Stores.Where(store => !_voters.Contains(store.Id) && (isVoter || !_learners.Contains(store.Id)))
             .Where(store => isVoter || !store.Store.IsLearner || _rule.AllowsLearnerIn(store.Store.Report.Zone));
 
@@ -263,7 +263,7 @@ internal sealed class MemberPlan
     }
 
     // Returns null if the store fits as soon as it has got other regions.
-    private string? FindRejection(StoreLoad store, bool isVoter, bool mayLead) =>
+    private string? FindRejection(PlannedLoad store, bool isVoter, bool mayLead) =>
         _overview.IsSilent(store) ? $"{store.Store.Name} does not answer"
         : FindProblem(_overview, _rule, store.Id, isVoter) is { } problem ? problem
         : mayLead && _overview.IsQueue && !_overview.HasKafkaAddress(store.Id)

@@ -105,7 +105,7 @@ internal static class MemberScheduler
             return null;
         }
 
-        var next = region.Voters.Select(overview.Find).OfType<StoreLoad>()
+        var next = region.Voters.Select(overview.Find).OfType<PlannedLoad>()
             .Where(store => overview.IsAvailable(store) && store.Id != region.Leader)
             .Where(store => !overview.IsQueue || overview.HasKafkaAddress(store.Id))
             .OrderByDescending(store => overview.AllowsLeaderOn(rule, store.Id))

@@ -39,7 +39,7 @@ internal static class QueueScheduler
             state.LastQueueRegion, regions, $"the message queue has {RegionsPerStore} regions for each member");
     }
 
-    private static AddQueueRegions.Planned Plan(ClusterOverview overview, StoreLoad creator)
+    private static AddQueueRegions.Planned Plan(ClusterOverview overview, PlannedLoad creator)
     {
         var alone = new ReportedRegion
         {

@@ -12,7 +12,7 @@ namespace Sampan.Regions.Backups;
 
 /// <summary>
 /// A file of <c>sampan backup</c>: a line with the format, records, and the SHA-256 hash of all that. A record has a
-/// <see cref="RecordKind"/> (1), a length (8) and its bytes. A wrong file causes a
+/// <see cref="ArchiveRecordKind"/> (1), a length (8) and its bytes. A wrong file causes a
 /// <see cref="StorageDamagedException"/>. One thread at a time.
 /// </summary>
 internal sealed class BackupArchive : IDisposable
@@ -36,7 +36,7 @@ internal sealed class BackupArchive : IDisposable
         try
         {
             Hash = CheckHash();
-            var ticks = (long)new ByteReader(Read(RecordKind.Time) ?? throw Damaged()).UInt64();
+            var ticks = (long)new ByteReader(Read(ArchiveRecordKind.Time) ?? throw Damaged()).UInt64();
             Time = new DateTimeOffset(ticks, TimeSpan.Zero);
         }
         finally
@@ -78,7 +78,7 @@ internal sealed class BackupArchive : IDisposable
     }
 
     /// <summary>Encodes the beginning of a record.</summary>
-    public static byte[] HeaderOf(RecordKind kind, long lengthBytes)
+    public static byte[] HeaderOf(ArchiveRecordKind kind, long lengthBytes)
     {
         var header = new ByteWriter(HeaderBytes);
         header.Byte((byte)kind);
@@ -107,34 +107,34 @@ internal sealed class BackupArchive : IDisposable
     }
 
     /// <summary>Finds a record that precedes the regions; null if there is none.</summary>
-    public Place? Find(RecordKind kind) => List().FirstOrDefault(record => record.Kind == kind);
+    public Place? Find(ArchiveRecordKind kind) => List().FirstOrDefault(record => record.Kind == kind);
 
     /// <summary>Lists the records that precede the regions, from the first one or after a given one.</summary>
     public IEnumerable<Place> List(Place? after = null) =>
         ListFrom(after is null ? FirstLine.Length : after.Start + after.LengthBytes)
-            .TakeWhile(record => record.Kind != RecordKind.Region);
+            .TakeWhile(record => record.Kind != ArchiveRecordKind.Region);
 
     /// <summary>Reads a small record that precedes the regions; null if there is none.</summary>
-    public byte[]? Read(RecordKind kind) => Find(kind) is { } record ? Read(record) : null;
+    public byte[]? Read(ArchiveRecordKind kind) => Find(kind) is { } record ? Read(record) : null;
 
     /// <summary>Reads a part of a record, and returns the number of bytes.</summary>
     public int Read(Place record, long offsetBytes, Span<byte> into) => _file.Read(
         record.Start + offsetBytes, into[..(int)Math.Clamp(record.LengthBytes - offsetBytes, 0, into.Length)]);
 
     /// <summary>Reads the rules; null if the cluster had no placement group.</summary>
-    public PlacementRule[]? ReadRules() => Read(RecordKind.Rules) is { } json
+    public PlacementRule[]? ReadRules() => Read(ArchiveRecordKind.Rules) is { } json
         ? JsonSerializer.Deserialize(json, PlacementJson.Default.PlacementRuleArray)
         : null;
 
     /// <summary>Lists the regions in the order of their keys. Their pages are read on demand.</summary>
     public IEnumerable<(GroupId Group, RegionReport Report, IEnumerable<RegionResult> Pages)> ListRegions() =>
         from record in ListFrom(FirstLine.Length)
-        where record.Kind == RecordKind.Region
+        where record.Kind == ArchiveRecordKind.Region
         let head = ReadHead(record)
         select (
             head.Group,
             head.Report,
-            ListFrom(record.Start + record.LengthBytes).TakeWhile(page => page.Kind == RecordKind.Keys)
+            ListFrom(record.Start + record.LengthBytes).TakeWhile(page => page.Kind == ArchiveRecordKind.Keys)
                 .Select(page => RegionResult.TryDecode(Read(page)) ?? throw Damaged()));
 
     /// <summary>Reads all pages, and counts what they contain.</summary>
@@ -175,7 +175,7 @@ internal sealed class BackupArchive : IDisposable
         while (offset < EndOfRecords)
         {
             var header = new ByteReader(Read(new Place(default, offset, HeaderBytes)));
-            var (kind, length) = ((RecordKind)header.Byte(), header.UInt64());
+            var (kind, length) = ((ArchiveRecordKind)header.Byte(), header.UInt64());
             offset += HeaderBytes;
             yield return offset <= EndOfRecords && length <= (ulong)(EndOfRecords - offset)
                 ? new Place(kind, offset, (long)length)
@@ -197,5 +197,5 @@ internal sealed class BackupArchive : IDisposable
     private bool BeginsWith(ReadOnlySpan<byte> line) => line.SequenceEqual(Read(new Place(default, 0, line.Length)));
 
     /// <summary>Where the bytes of a record are.</summary>
-    internal sealed record Place(RecordKind Kind, long Start, long LengthBytes);
+    internal sealed record Place(ArchiveRecordKind Kind, long Start, long LengthBytes);
 }

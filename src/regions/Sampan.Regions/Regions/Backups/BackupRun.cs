@@ -140,7 +140,7 @@ internal sealed class BackupRun(
             var rules = await placement.ReadAsync(new ListRules(), ReadConsistency.Linearizable, cancellation)
                 .ConfigureAwait(false);
             var json = JsonSerializer.SerializeToUtf8Bytes(rules, PlacementJson.Default.PlacementRuleArray);
-            _parts.Add(FrozenPart.Of(RecordKind.Rules, json));
+            _parts.Add(FrozenPart.Of(ArchiveRecordKind.Rules, json));
         }
 
         if (await HasAsync(_first).ConfigureAwait(false))
@@ -157,7 +157,7 @@ internal sealed class BackupRun(
     {
         var time = new ByteWriter();
         time.UInt64((ulong)host.Time.GetUtcNow().UtcTicks);
-        _parts.Add(FrozenPart.Of(RecordKind.Time, time.Finish()));
+        _parts.Add(FrozenPart.Of(ArchiveRecordKind.Time, time.Finish()));
         if (sources is { } server)
         {
             _parts.AddRange(await server.FreezeAsync(cancellation).ConfigureAwait(false));
@@ -180,13 +180,13 @@ internal sealed class BackupRun(
             var description = new ByteWriter();
             description.UInt64(region.Value);
             report.WriteTo(description);
-            await AddAsync(FrozenPart.Of(RecordKind.Region, description.Finish())).ConfigureAwait(false);
+            await AddAsync(FrozenPart.Of(ArchiveRecordKind.Region, description.Finish())).ConfigureAwait(false);
             await regions.ReadAsync(region, AddKeysAsync, cancellation).ConfigureAwait(false);
         }
 
         await send(hash.GetHashAndReset()).ConfigureAwait(false);
 
-        Task AddKeysAsync(RegionResult page) => AddAsync(FrozenPart.Of(RecordKind.Keys, page.Encode()));
+        Task AddKeysAsync(RegionResult page) => AddAsync(FrozenPart.Of(ArchiveRecordKind.Keys, page.Encode()));
 
         async Task AddAsync(FrozenPart part)
         {

@@ -6,8 +6,8 @@ namespace Sampan.Regions.Backups;
 /// <param name="Read">Returns its bytes in pieces, after it was measured.</param>
 /// <param name="View">Is disposed after the backup.</param>
 internal sealed record FrozenPart(
-    RecordKind Kind, Func<long> Measure, Func<IEnumerable<ReadOnlyMemory<byte>>> Read, IDisposable? View = null)
+    ArchiveRecordKind Kind, Func<long> Measure, Func<IEnumerable<ReadOnlyMemory<byte>>> Read, IDisposable? View = null)
 {
     /// <summary>Returns a record that is complete in memory.</summary>
-    public static FrozenPart Of(RecordKind kind, byte[] bytes) => new(kind, () => bytes.Length, () => [bytes]);
+    public static FrozenPart Of(ArchiveRecordKind kind, byte[] bytes) => new(kind, () => bytes.Length, () => [bytes]);
 }

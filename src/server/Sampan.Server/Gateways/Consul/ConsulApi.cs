@@ -162,7 +162,7 @@ internal sealed class ConsulApi : IAsyncDisposable
                 StatusCodes.Status405MethodNotAllowed, $"The method is {request.Method}; it must be one of {methods}.");
         }
 
-        request.Check(CatalogJson.Datacenter, found);
+        request.Check(ConsulCatalogJson.Datacenter, found);
 
         // A change has several steps, so it continues if the client leaves.
         return await found.AnswerAsync(request.In(found), _stop.Token).ConfigureAwait(false);

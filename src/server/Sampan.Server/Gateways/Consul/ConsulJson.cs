@@ -11,7 +11,7 @@ namespace Sampan.Server.Gateways.Consul;
 [JsonSerializable(typeof(ConsulInstance))]
 [JsonSerializable(typeof(ConsulService))]
 [JsonSerializable(typeof(ConsulSession))]
-[JsonSerializable(typeof(StoredValue))]
+[JsonSerializable(typeof(ConsulValue))]
 internal sealed partial class ConsulJson : JsonSerializerContext
 {
     /// <summary>The format. Administrators also read the records with <c>etcdctl</c>.</summary>

@@ -16,13 +16,13 @@ internal sealed class ServerRoutes(EtcdConnection connection, ClientAddresses cl
     [
         new("GET", "status/leader", ReadLeaderAsync),
         Constant("status/peers", request => new JsonArray(request.Server)),
-        Constant("catalog/datacenters", _ => new JsonArray(CatalogJson.Datacenter)),
+        Constant("catalog/datacenters", _ => new JsonArray(ConsulCatalogJson.Datacenter)),
         OfNode("agent/members", (request, node) => new JsonArray(Member(request, node))),
         OfNode("agent/self", (request, node) => new JsonObject
         {
             ["Config"] = new JsonObject
             {
-                ["Datacenter"] = CatalogJson.Datacenter, ["NodeName"] = node, ["Server"] = true,
+                ["Datacenter"] = ConsulCatalogJson.Datacenter, ["NodeName"] = node, ["Server"] = true,
             },
             ["Member"] = Member(request, node),
         }),
@@ -43,7 +43,7 @@ internal sealed class ServerRoutes(EtcdConnection connection, ClientAddresses cl
         ["Name"] = node,
         ["Addr"] = $"{request.Endpoint.Address}",
         ["Port"] = request.Endpoint.Port,
-        ["Tags"] = new JsonObject { ["role"] = "consul", ["dc"] = CatalogJson.Datacenter },
+        ["Tags"] = new JsonObject { ["role"] = "consul", ["dc"] = ConsulCatalogJson.Datacenter },
         ["Status"] = Alive,
     };
 

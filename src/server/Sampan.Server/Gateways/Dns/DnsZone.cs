@@ -95,7 +95,7 @@ internal sealed class DnsZone(RegistryFollower registry)
     private static string[]? NamesOf(string[] labels) => labels switch
     {
         [.. var names, ZoneLabel, "sampan" or ConsulDomain] => names,
-        [.. var names, ZoneLabel, CatalogJson.Datacenter, ConsulDomain] => names,
+        [.. var names, ZoneLabel, ConsulCatalogJson.Datacenter, ConsulDomain] => names,
         _ => null,
     };
 

@@ -7,7 +7,7 @@ using Npgsql;
 namespace Sampan.Sharding.Administration;
 
 /// <summary>The primary of a server, and the session that holds the locks of a command and renames databases.</summary>
-internal sealed class DatabaseServer(ServerAddress address, Session session, ShardsRun run)
+internal sealed class DatabaseServer(ServerAddress address, DbSession session, ShardsRun run)
 {
     // An empty database with this comment only occupies the name of a shard that has left the server.
     private const string Reservation = "Reserved by sampan shards: the shard has moved to another server.";
@@ -21,7 +21,7 @@ internal sealed class DatabaseServer(ServerAddress address, Session session, Sha
     public ServerAddress Address => address;
 
     /// <summary>The session, in a database that is not a shard.</summary>
-    public Session Session => session;
+    public DbSession Session => session;
 
     /// <summary>The major version of PostgreSQL.</summary>
     public int Version => session.Connection.PostgreSqlVersion.Major;
@@ -33,8 +33,8 @@ internal sealed class DatabaseServer(ServerAddress address, Session session, Sha
     public string ForLibpq(string database) => address.ForLibpq(session.Connection, database);
 
     /// <summary>Opens another session on the same host.</summary>
-    public Task<Session> OpenAsync(string database) =>
-        Session.OpenAsync(Name, SettingsOf(database), run.CreateSource, run.Cancellation);
+    public Task<DbSession> OpenAsync(string database) =>
+        DbSession.OpenAsync(Name, SettingsOf(database), run.CreateSource, run.Cancellation);
 
     /// <summary>The settings for a database on the same host.</summary>
     public NpgsqlConnectionStringBuilder SettingsOf(string database)
@@ -59,7 +59,7 @@ internal sealed class DatabaseServer(ServerAddress address, Session session, Sha
         .. (await session.ListAsync(
                 $"""
                 SELECT unnest(ARRAY[datname::text, coalesce(shobj_description(oid, 'pg_database'), '')])
-                FROM pg_database WHERE starts_with(datname, {Session.Text(openName ?? "")}) AND NOT {IsReservation}
+                FROM pg_database WHERE starts_with(datname, {DbSession.Text(openName ?? "")}) AND NOT {IsReservation}
                 """).ConfigureAwait(false))
             .Chunk(2)
             .Select(row => (Database: ShardDatabase.Parse(Name, row[0]), row[1] is "" ? [] : row[1].Split('\n')))
@@ -75,12 +75,12 @@ internal sealed class DatabaseServer(ServerAddress address, Session session, Sha
         if (!await IsReservedAsync(name).ConfigureAwait(false))
         {
             // Without its comment, it would count as the shard. So it gets the name and the comment in one transaction.
-            var unused = Session.Name(Unused(name).Name);
+            var unused = DbSession.Name(Unused(name).Name);
             await session.RunAsync($"CREATE DATABASE {unused} TEMPLATE template0 ALLOW_CONNECTIONS false")
                 .ConfigureAwait(false);
             await session.RunAsync(
                 $"COMMENT ON DATABASE {unused} IS '{Reservation}'; "
-                + $"ALTER DATABASE {unused} RENAME TO {Session.Name(name)}").ConfigureAwait(false);
+                + $"ALTER DATABASE {unused} RENAME TO {DbSession.Name(name)}").ConfigureAwait(false);
         }
     }
 
@@ -89,7 +89,7 @@ internal sealed class DatabaseServer(ServerAddress address, Session session, Sha
         (await session.ListAsync(
             $"""
             SELECT coalesce(pg_database_size(oid), 0) || ' ' || datname FROM pg_database
-            WHERE datname IN ({string.Join(", ", databases.Select(one => Session.Text(one.Name)).Append("''"))})
+            WHERE datname IN ({string.Join(", ", databases.Select(one => DbSession.Text(one.Name)).Append("''"))})
               AND has_database_privilege(oid, 'CONNECT')
             """).ConfigureAwait(false))
         .Select(row => row.Split(' ', 2))
@@ -128,15 +128,16 @@ internal sealed class DatabaseServer(ServerAddress address, Session session, Sha
         {
             // Requests are waiting, and DROP DATABASE would wait for a checkpoint. `clean` deletes it later.
             await session.RunAsync(
-                $"COMMENT ON DATABASE {Session.Name(to.Name)} IS NULL; "
-                + $"ALTER DATABASE {Session.Name(to.Name)} RENAME TO {Session.Name(Unused(to.Name).Name)}")
+                $"COMMENT ON DATABASE {DbSession.Name(to.Name)} IS NULL; "
+                + $"ALTER DATABASE {DbSession.Name(to.Name)} RENAME TO {DbSession.Name(Unused(to.Name).Name)}")
                 .ConfigureAwait(false);
         }
 
         var ender = await OpenAsync(session.Connection.Database).ConfigureAwait(false);
         await using var closing = ender.ConfigureAwait(false);
         var begin = run.Time.GetTimestamp();
-        var renaming = session.RunAsync($"ALTER DATABASE {Session.Name(from.Name)} RENAME TO {Session.Name(to.Name)}");
+        var renaming = session.RunAsync(
+            $"ALTER DATABASE {DbSession.Name(from.Name)} RENAME TO {DbSession.Name(to.Name)}");
         try
         {
             while (!renaming.IsCompleted)
@@ -160,13 +161,13 @@ internal sealed class DatabaseServer(ServerAddress address, Session session, Sha
 
     /// <summary>Deletes a database, with its replication slots.</summary>
     public Task DropAsync(ShardDatabase database) =>
-        session.RunAsync($"DROP DATABASE IF EXISTS {Session.Name(database.Name)} WITH (FORCE)");
+        session.RunAsync($"DROP DATABASE IF EXISTS {DbSession.Name(database.Name)} WITH (FORCE)");
 
     /// <summary>The statement that ends the sessions of a database. Only a superuser can end those of one.</summary>
     public static string EndSessions(ShardDatabase database) =>
         $"""
         SELECT pg_terminate_backend(pid) FROM pg_stat_activity JOIN pg_roles ON pg_roles.oid = usesysid
-        WHERE datname = {Session.Text(database.Name)} AND (NOT rolsuper OR current_setting('is_superuser') = 'on')
+        WHERE datname = {DbSession.Text(database.Name)} AND (NOT rolsuper OR current_setting('is_superuser') = 'on')
         """;
 
     private static string KeyOf(string name) =>
@@ -174,7 +175,7 @@ internal sealed class DatabaseServer(ServerAddress address, Session session, Sha
             .ToString(CultureInfo.InvariantCulture);
 
     private Task<bool> IsReservedAsync(string name) => session.HoldsAsync(
-        $"EXISTS (SELECT FROM pg_database WHERE datname = {Session.Text(name)} AND {IsReservation})");
+        $"EXISTS (SELECT FROM pg_database WHERE datname = {DbSession.Text(name)} AND {IsReservation})");
 
     private ShardDatabase Unused(string name) =>
         new(Name, name, DatabaseState.New, MoveId.Create(run.Time.GetUtcNow()));

@@ -117,7 +117,7 @@ internal sealed class MapNotes(ShardsRun run)
         if (found is [])
         {
             await server.Session.RunAsync(isServer
-                ? $"CREATE DATABASE {Session.Name(note.Database)} TEMPLATE template0 ALLOW_CONNECTIONS false"
+                ? $"CREATE DATABASE {DbSession.Name(note.Database)} TEMPLATE template0 ALLOW_CONNECTIONS false"
                 : throw new ShardsException($"Server {server.Name} has no database {note.Database}."))
                 .ConfigureAwait(false);
             found = [(ShardDatabase.Parse(server.Name, note.Database), [])];
@@ -131,8 +131,8 @@ internal sealed class MapNotes(ShardsRun run)
             var newest = isReplaced[true].Select(MapNote.Parse).OfType<MapNote>()
                 .Where(other => other with { State = note.State, Stamp = note.Stamp } == note)
                 .Prepend(note).MaxBy(one => one.Stamp);
-            var comment = Session.Text(string.Join('\n', isReplaced[false].Append($"{newest}")));
-            await server.Session.RunAsync($"COMMENT ON DATABASE {Session.Name(database.Name)} IS {comment}")
+            var comment = DbSession.Text(string.Join('\n', isReplaced[false].Append($"{newest}")));
+            await server.Session.RunAsync($"COMMENT ON DATABASE {DbSession.Name(database.Name)} IS {comment}")
                 .ConfigureAwait(false);
         }
 

@@ -95,8 +95,8 @@ internal sealed class MapServers : IAsyncDisposable
             .MaxBy(one => one.Move, StringComparer.Ordinal)
             is { } closed
             ? $"{subject} is closed, and the copy of its move is missing. If no server outside the map has newer data, "
-                + $"open it on {closed.Server}: ALTER DATABASE {Session.Name(closed.Name)} RENAME TO "
-                + $"{Session.Name(database)}."
+                + $"open it on {closed.Server}: ALTER DATABASE {DbSession.Name(closed.Name)} RENAME TO "
+                + $"{DbSession.Name(database)}."
             : $"{subject} has no database. Restore {database} on {Map.Places[shard][0]} from a backup.";
     }
 
@@ -117,7 +117,8 @@ internal sealed class MapServers : IAsyncDisposable
             name, run.Servers?.GetValueOrDefault(name) ?? map.Servers[name], run.Connection);
         try
         {
-            var session = await Session.OpenAsync(address.Name, address.Settings(), run.CreateSource, run.Cancellation)
+            var session = await DbSession
+                .OpenAsync(address.Name, address.Settings(), run.CreateSource, run.Cancellation)
                 .ConfigureAwait(false);
             if (!await session.HoldsAsync("pg_is_in_recovery()").ConfigureAwait(false))
             {

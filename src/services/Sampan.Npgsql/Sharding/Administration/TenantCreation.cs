@@ -82,7 +82,7 @@ internal sealed class TenantCreation(
         {
             // The lock keeps `clean` away. No other session knows the name yet.
             await server.TryLockAsync(database.OpenName, TimeSpan.Zero).ConfigureAwait(false);
-            await server.Session.RunAsync($"CREATE DATABASE {Session.Name(database.Name)}").ConfigureAwait(false);
+            await server.Session.RunAsync($"CREATE DATABASE {DbSession.Name(database.Name)}").ConfigureAwait(false);
             await MigrateAsync(server.SettingsOf(database.Name)).WaitAsync(run.Cancellation).ConfigureAwait(false);
             database = await server.RenameAsync(database, database.Opened()).ConfigureAwait(false);
             var release = await run.Document.ChangeAsync(Add, $"add tenant {tenant}", run.Cancellation)

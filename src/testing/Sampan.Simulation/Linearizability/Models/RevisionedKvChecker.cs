@@ -54,7 +54,7 @@ internal static class RevisionedKvChecker
         return byKind != 0 ? byKind : left.InvokePosition.CompareTo(right.InvokePosition);
     }
 
-    private static PartitionResult? FirstContradiction(
+    private static PartitionVerdict? FirstContradiction(
         Operation<RevisionedInput, RevisionedOutput>[] ordered,
         ReadOnlySpan<Operation<RevisionedInput, RevisionedOutput>> all)
     {
@@ -95,7 +95,7 @@ internal static class RevisionedKvChecker
     }
 
     // Finds a revision that belongs to the change of another key. A search of a single key would not notice it.
-    private static PartitionResult? FirstForeignRevision(Operation<RevisionedInput, RevisionedOutput>[] ordered)
+    private static PartitionVerdict? FirstForeignRevision(Operation<RevisionedInput, RevisionedOutput>[] ordered)
     {
         var keys = new Dictionary<long, string>();
         foreach (ref readonly var operation in ordered.AsSpan())
@@ -121,7 +121,7 @@ internal static class RevisionedKvChecker
     // A revision without an answered change must belong to an unanswered one. That was invoked before any operation
     // that saw this or a later revision returned. These deadlines rise with the revisions, so it is enough to count: up
     // to each missing revision, there must be as many unanswered changes as missing revisions.
-    private static PartitionResult? FirstGap(
+    private static PartitionVerdict? FirstGap(
         Operation<RevisionedInput, RevisionedOutput>[] ordered,
         ReadOnlySpan<Operation<RevisionedInput, RevisionedOutput>> all,
         long initialRevision)
@@ -167,7 +167,7 @@ internal static class RevisionedKvChecker
         return null;
     }
 
-    private static PartitionResult Contradiction(
+    private static PartitionVerdict Contradiction(
         in Operation<RevisionedInput, RevisionedOutput> operation,
         string reason) => new(operation.Input.Key)
         {

@@ -53,7 +53,7 @@ internal sealed class TimelineWriter<TState, TInput, TOutput>
     }
 
     // Returns how many operations were drawn.
-    private int WritePartition(PartitionResult partition, int operationsMax)
+    private int WritePartition(PartitionVerdict partition, int operationsMax)
     {
         var name = partition.Key is null ? "The object" : $"Key {partition.Key}";
         Append($"<h2>{Escape(name)} ");
@@ -80,7 +80,7 @@ internal sealed class TimelineWriter<TState, TInput, TOutput>
         return shown.Count;
     }
 
-    private void WriteFailure(PartitionResult partition, in Operation<TInput, TOutput> unplaced)
+    private void WriteFailure(PartitionVerdict partition, in Operation<TInput, TOutput> unplaced)
     {
         Append($"<div class=\"failure\"><p>No order explains ");
         Append($"<code>{unplaced.Id} {Escape(_model.Describe(unplaced))}</code> ");
@@ -97,7 +97,7 @@ internal sealed class TimelineWriter<TState, TInput, TOutput>
 
     // The last operations that were invoked before the failure and a few after it, or the first ones if there is no
     // failure.
-    private List<Operation<TInput, TOutput>> Select(PartitionResult partition, int operationsMax)
+    private List<Operation<TInput, TOutput>> Select(PartitionVerdict partition, int operationsMax)
     {
         var all = _history
             .Where(operation => operation.Outcome != OperationOutcome.Failed
@@ -121,7 +121,7 @@ internal sealed class TimelineWriter<TState, TInput, TOutput>
 
     private void WriteLanes(
         List<Operation<TInput, TOutput>> shown,
-        PartitionResult partition,
+        PartitionVerdict partition,
         Dictionary<OperationId, int> numbers)
     {
         var positions = shown.Select(operation => operation.InvokePosition)
@@ -159,7 +159,7 @@ internal sealed class TimelineWriter<TState, TInput, TOutput>
         StringBuilder bars,
         in Operation<TInput, TOutput> operation,
         (int Row, long[] Positions) place,
-        PartitionResult partition,
+        PartitionVerdict partition,
         Dictionary<OperationId, int> numbers)
     {
         var start = Array.BinarySearch(place.Positions, operation.InvokePosition);
@@ -193,7 +193,7 @@ internal sealed class TimelineWriter<TState, TInput, TOutput>
 
     // Lists the order with the state after each operation, replayed on the model. If it is too long, its start is
     // omitted.
-    private void WriteOrder(PartitionResult partition, int operationsMax)
+    private void WriteOrder(PartitionVerdict partition, int operationsMax)
     {
         if (partition.Order.Count == 0)
         {

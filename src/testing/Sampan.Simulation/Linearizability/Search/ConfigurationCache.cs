@@ -64,7 +64,7 @@ internal sealed class ConfigurationCache
     /// <summary>
     /// Returns whether the configuration is covered. If it is not, it is added, up to the size limit.
     /// </summary>
-    public CacheAnswer Visit(in Configuration configuration, long sizeBytesMax)
+    public CacheAnswer Visit(in SearchConfiguration configuration, long sizeBytesMax)
     {
         var mask = (ulong)_slots.Length - 1;
         var slot = configuration.Hash & mask;
@@ -98,7 +98,7 @@ internal sealed class ConfigurationCache
         return CacheAnswer.New;
     }
 
-    private static bool Covers(ReadOnlySpan<int> entry, in Configuration configuration)
+    private static bool Covers(ReadOnlySpan<int> entry, in SearchConfiguration configuration)
     {
         var isSame = entry[1] == configuration.State && entry[2] == configuration.OpenReturn
             && entry[3] == configuration.Missing.Length
@@ -133,7 +133,7 @@ internal sealed class ConfigurationCache
         return span[..(HeaderLength + span[3] + span[4])];
     }
 
-    private uint Store(in Configuration configuration, int length)
+    private uint Store(in SearchConfiguration configuration, int length)
     {
         if (_used + length > ChunkLength)
         {

@@ -29,7 +29,7 @@ internal sealed class PartitionSearch<TState, TInput, TOutput>
     private readonly ConfigurationCache _cache;
     private readonly CheckOptions _options;
     private readonly SearchWitness _witness;
-    private readonly StateTable<TState> _states;
+    private readonly StateNumbers<TState> _states;
     private readonly int[] _placedOfClass;
     private readonly Move[] _moves;
     private readonly List<int> _missing = [];
@@ -59,7 +59,7 @@ internal sealed class PartitionSearch<TState, TInput, TOutput>
         _cache = cache;
         _options = options;
         _witness = new SearchWitness();
-        _states = new StateTable<TState>(model.StateComparer);
+        _states = new StateNumbers<TState>(model.StateComparer);
         _placedOfClass = new int[partition.ClassCount];
         _moves = new Move[partition.Count];
         _events = new EventList(partition.CallKeys, partition.ReturnKeys);
@@ -98,7 +98,7 @@ internal sealed class PartitionSearch<TState, TInput, TOutput>
     /// would take quadratic time. If the caller ends this run early, the order and the states are those found until
     /// then.
     /// </summary>
-    public void Report(PartitionResult result, SearchEnd end)
+    public void Report(PartitionVerdict result, SearchEnd end)
     {
         if (end == SearchEnd.Found)
         {
@@ -335,7 +335,7 @@ internal sealed class PartitionSearch<TState, TInput, TOutput>
         return number;
     }
 
-    private Configuration Describe(int openReturn)
+    private SearchConfiguration Describe(int openReturn)
     {
         _missing.Clear();
         for (var e = _events.First; EventList.IsCall(e); e = _events.Next(e))
@@ -353,7 +353,7 @@ internal sealed class PartitionSearch<TState, TInput, TOutput>
             }
         }
 
-        return new Configuration
+        return new SearchConfiguration
         {
             Hash = _setHash ^ Zobrist.OfState(_state),
             State = _state,

@@ -47,7 +47,7 @@ internal static class AnomalyText
         return $"{operation.Id} (process {operation.Process}): [{text}{more}]";
     }
 
-    private static string Of(TransactionStep step) => step.Elements is { Count: > ElementsMax } elements
+    private static string Of(HistoryStep step) => step.Elements is { Count: > ElementsMax } elements
         ? $"r {step.Key} [{elements.Count} elements, last {string.Join(' ', elements.TakeLast(ElementsMax))}]"
         : step.ToString();
 }

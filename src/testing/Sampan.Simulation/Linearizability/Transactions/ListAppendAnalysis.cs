@@ -110,7 +110,7 @@ internal sealed class ListAppendAnalysis
         }
     }
 
-    private void CollectRead(in Operation<Transaction, Transaction> operation, TransactionStep step, int key)
+    private void CollectRead(in Operation<Transaction, Transaction> operation, HistoryStep step, int key)
     {
         var own = _ownAppends.TryGetValue(key, out var appends) ? CollectionsMarshal.AsSpan(appends) : [];
         var read = new ListRead(operation.Id.Index, step, Math.Max(0, step.ElementSpan.Length - own.Length));

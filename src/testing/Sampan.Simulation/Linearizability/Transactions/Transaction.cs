@@ -7,10 +7,10 @@ namespace Sampan.Linearizability.Transactions;
 internal sealed class Transaction
 {
     /// <summary>Creates a transaction with these steps.</summary>
-    public Transaction(params IEnumerable<TransactionStep> steps) => Steps = [.. steps];
+    public Transaction(params IEnumerable<HistoryStep> steps) => Steps = [.. steps];
 
     /// <summary>The steps.</summary>
-    public IReadOnlyList<TransactionStep> Steps { get; }
+    public IReadOnlyList<HistoryStep> Steps { get; }
 
     /// <inheritdoc/>
     public override string ToString() => $"[{string.Join(", ", Steps)}]";

@@ -23,7 +23,7 @@ internal sealed class ConsulKeyStore(EtcdConnection connection, SessionStore ses
 
             // The others are deleted with the lease of their session.
             var held = keys.All.Values.Where(key => key.Lease == 0)
-                .Select(key => (Key: key, Value: StoredValue.Read(key)))
+                .Select(key => (Key: key, Value: ConsulValue.Read(key)))
                 .Where(found => found.Value.Session is not null).ToList();
             if (held.Count == 0)
             {
@@ -58,7 +58,7 @@ internal sealed class ConsulKeyStore(EtcdConnection connection, SessionStore ses
         while (true)
         {
             var found = (await ReadAsync(EtcdRange.Key(key), cancellation).ConfigureAwait(false)).Keys.Find(key);
-            var before = found is null ? new StoredValue() : StoredValue.Read(found);
+            var before = found is null ? new ConsulValue() : ConsulValue.Read(found);
             if (change.Revision is { } revision && revision != (ulong)(found?.ModRevision ?? 0))
             {
                 return false;

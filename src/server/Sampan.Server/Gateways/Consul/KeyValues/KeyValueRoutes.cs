@@ -34,7 +34,7 @@ internal sealed class KeyValueRoutes(ConsulKeyStore store, EtcdRange sessions, B
         // Only the list of all keys can be empty. For other lists, Consul's clients expect this status.
         var response = found.Count == 0 && !(isList && key.Length == 0) ? ConsulResponse.Missing
             : isList ? ConsulResponse.Of(List(found, key, request.Text("separator")))
-            : isOne && request.Has("raw") ? ConsulResponse.Of(StoredValue.Read(found[0]).ToBytes())
+            : isOne && request.Has("raw") ? ConsulResponse.Of(ConsulValue.Read(found[0]).ToBytes())
             : ConsulResponse.Of(new JsonArray([.. found.Select(Write)]));
         return new QueryResult(
             response,
@@ -102,7 +102,7 @@ internal sealed class KeyValueRoutes(ConsulKeyStore store, EtcdRange sessions, B
 
     private JsonObject Write(EtcdKeyValue key)
     {
-        var value = StoredValue.Read(key);
+        var value = ConsulValue.Read(key);
         var bytes = value.ToBytes();
         var json = new JsonObject
         {

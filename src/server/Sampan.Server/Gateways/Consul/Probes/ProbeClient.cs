@@ -31,7 +31,7 @@ internal sealed class ProbeClient : IDisposable
             return probe.Type switch
             {
                 Probe.Tcp => await ConnectAsync(probe.Address, either.Token).ConfigureAwait(false),
-                Probe.Grpc => await GrpcHealth.CheckAsync(
+                Probe.Grpc => await GrpcProbe.CheckAsync(
                     CreateHandler(probe.SkipsVerification), probe, either.Token).ConfigureAwait(false),
                 _ => await RequestAsync(probe, either.Token).ConfigureAwait(false),
             };

@@ -46,7 +46,8 @@ internal sealed class AgentRoutes(
         return ConsulResponse.Of(new JsonObject(
             (await ReadOwnAsync(request, cancellation).ConfigureAwait(false))
                 .Where(entry => wanted is null || string.Equals(entry.Service.Name, wanted, StringComparison.Ordinal))
-                .Select(entry => KeyValuePair.Create(entry.Service.ClientId, (JsonNode?)CatalogJson.Service(entry)))));
+                .Select(entry => KeyValuePair.Create(
+                    entry.Service.ClientId, (JsonNode?)ConsulCatalogJson.Service(entry)))));
     }
 
     // Returns the name of the service; null without a filter. Consul has a language for filters, of which programs use
@@ -69,7 +70,7 @@ internal sealed class AgentRoutes(
     private async Task<ConsulResponse> ReadServiceAsync(ConsulRequest request, CancellationToken cancellation) =>
         (await ReadOwnAsync(request, cancellation).ConfigureAwait(false)).FirstOrDefault(
             entry => string.Equals(entry.Service.ClientId, request.Argument, StringComparison.Ordinal)) is { } found
-            ? ConsulResponse.Of(CatalogJson.Service(found))
+            ? ConsulResponse.Of(ConsulCatalogJson.Service(found))
             : throw Unknown("service", request.Argument);
 
     private async Task<ConsulResponse> ReadChecksAsync(ConsulRequest request, CancellationToken cancellation) =>
@@ -78,7 +79,7 @@ internal sealed class AgentRoutes(
                 .SelectMany(entry => entry.Checks, (entry, check) => (entry, check))
                 .DistinctBy(found => found.check.Id, StringComparer.Ordinal)
                 .Select(found => KeyValuePair.Create(
-                    found.check.Id, (JsonNode?)CatalogJson.Check(found.entry, found.check)))));
+                    found.check.Id, (JsonNode?)ConsulCatalogJson.Check(found.entry, found.check)))));
 
     // The services that were registered through this API, without those of other computers.
     private async Task<IEnumerable<CatalogEntry>> ReadOwnAsync(ConsulRequest request, CancellationToken cancellation)
@@ -209,8 +210,8 @@ internal sealed class AgentRoutes(
             ?? throw Unknown("check", request.Argument);
     }
 
-    private static async Task<JsonFields> ReadFieldsAsync(ConsulRequest request, CancellationToken cancellation) =>
-        JsonFields.Parse(await request.ReadBodyAsync(BodyBytesMax, cancellation).ConfigureAwait(false));
+    private static async Task<ConsulFields> ReadFieldsAsync(ConsulRequest request, CancellationToken cancellation) =>
+        ConsulFields.Parse(await request.ReadBodyAsync(BodyBytesMax, cancellation).ConfigureAwait(false));
 
     private static ConsulException Unknown(string kind, string id) =>
         new(StatusCodes.Status404NotFound, $"Unknown {kind} ID '{id}'. It is not registered, or was removed.");

@@ -21,7 +21,7 @@ internal sealed class Catalog(EtcdConnection connection, ServiceStore store)
     /// Whether to return also the instances whose TTL has ended. They have no record in the registry any more.
     /// </param>
     /// <param name="cancellation">Ends the request.</param>
-    public async Task<CatalogView> ReadAsync(string? name, bool hasFailed, CancellationToken cancellation)
+    public async Task<ConsulCatalogView> ReadAsync(string? name, bool hasFailed, CancellationToken cancellation)
     {
         var service = name is null ? null : ConsulService.RegistryNameOf(name);
         var ranges = new List<EtcdRange>
@@ -46,7 +46,7 @@ internal sealed class Catalog(EtcdConnection connection, ServiceStore store)
                 select FailedOf(stored.Key, stored.Service));
         }
 
-        return new CatalogView(
+        return new ConsulCatalogView(
             [.. entries.OrderBy(entry => entry.Service.ClientId, StringComparer.Ordinal)],
             records.Revision,
             entries.Select(entry => entry.ModRevision)

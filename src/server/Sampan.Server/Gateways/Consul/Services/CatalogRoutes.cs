@@ -27,8 +27,8 @@ internal sealed class CatalogRoutes(Catalog catalog, BlockingQueries queries)
     private async Task<QueryResult> ReadNodesAsync(ConsulRequest request, CancellationToken cancellation)
     {
         var view = await catalog.ReadAsync(name: null, hasFailed: true, cancellation).ConfigureAwait(false);
-        return view.Answer(entries => CatalogJson.List(
-            entries.DistinctBy(entry => entry.Service.Address, StringComparer.Ordinal), CatalogJson.Node));
+        return view.Answer(entries => ConsulCatalogJson.List(
+            entries.DistinctBy(entry => entry.Service.Address, StringComparer.Ordinal), ConsulCatalogJson.Node));
     }
 
     private async Task<QueryResult> ReadServicesAsync(ConsulRequest request, CancellationToken cancellation)
@@ -44,16 +44,17 @@ internal sealed class CatalogRoutes(Catalog catalog, BlockingQueries queries)
     private async Task<QueryResult> ReadServiceAsync(ConsulRequest request, CancellationToken cancellation)
     {
         var view = await catalog.ReadAsync(request.Argument, hasFailed: true, cancellation).ConfigureAwait(false);
-        return view.Answer(entries => CatalogJson.List(
-            entries.Where(entry => HasTags(request, entry)), CatalogJson.CatalogService));
+        return view.Answer(entries => ConsulCatalogJson.List(
+            entries.Where(entry => HasTags(request, entry)), ConsulCatalogJson.CatalogService));
     }
 
     private async Task<QueryResult> ReadHealthAsync(ConsulRequest request, CancellationToken cancellation)
     {
         var isPassing = request.Has("passing");
         var view = await catalog.ReadAsync(request.Argument, hasFailed: !isPassing, cancellation).ConfigureAwait(false);
-        return view.Answer(entries => CatalogJson.List(
-            entries.Where(entry => HasTags(request, entry) && (entry.IsPassing || !isPassing)), CatalogJson.Health));
+        return view.Answer(entries => ConsulCatalogJson.List(
+            entries.Where(entry => HasTags(request, entry) && (entry.IsPassing || !isPassing)),
+            ConsulCatalogJson.Health));
     }
 
     private async Task<QueryResult> ReadChecksAsync(ConsulRequest request, CancellationToken cancellation)
@@ -74,14 +75,14 @@ internal sealed class CatalogRoutes(Catalog catalog, BlockingQueries queries)
         return view.Answer(entries => ListChecks(entries, state));
     }
 
-    private static JsonArray ListChecks(IReadOnlyList<CatalogEntry> entries, string state) => CatalogJson.List(
+    private static JsonArray ListChecks(IReadOnlyList<CatalogEntry> entries, string state) => ConsulCatalogJson.List(
         from entry in entries
         from check in entry.Checks
         where state is AnyState || string.Equals(check.Status, state, StringComparison.Ordinal)
         select (entry, check),
-        found => CatalogJson.Check(found.entry, found.check));
+        found => ConsulCatalogJson.Check(found.entry, found.check));
 
-    private static JsonArray ListTags(IEnumerable<CatalogEntry> entries) => CatalogJson.List(
+    private static JsonArray ListTags(IEnumerable<CatalogEntry> entries) => ConsulCatalogJson.List(
         entries.SelectMany(entry => entry.Service.Tags).Distinct(StringComparer.Ordinal),
         tag => JsonValue.Create(tag));
 

@@ -24,7 +24,7 @@ internal static class CheckRequests
     private static readonly TimeSpan _probedTtlMin = TimeSpan.FromSeconds(45);
 
     /// <summary>Reads the checks of a service that is registered.</summary>
-    public static IReadOnlyList<ConsulCheck> ReadAll(IReadOnlyList<JsonFields> all, ConsulService service) =>
+    public static IReadOnlyList<ConsulCheck> ReadAll(IReadOnlyList<ConsulFields> all, ConsulService service) =>
     [
         .. all.Select((fields, index) => Read(
             fields,
@@ -37,7 +37,7 @@ internal static class CheckRequests
     ];
 
     /// <summary>Reads a check of a service, with the ID and the name that it has by default.</summary>
-    public static ConsulCheck Read(JsonFields fields, ConsulService service, string id, string name)
+    public static ConsulCheck Read(ConsulFields fields, ConsulService service, string id, string name)
     {
         var ttl = fields.Duration("TTL");
         var targets = (from kind in _targets let text = fields.Text(kind) where text is not null select (kind, text))
@@ -76,7 +76,7 @@ internal static class CheckRequests
     private static TimeSpan TtlOf(Probe? probe) =>
         3 * (probe?.Interval + probe?.Timeout) is { } ttl && ttl > _probedTtlMin ? ttl : _probedTtlMin;
 
-    private static Probe ReadProbe(JsonFields fields, string target, string text, ConsulService service)
+    private static Probe ReadProbe(ConsulFields fields, string target, string text, ConsulService service)
     {
         var own = service.Record.Uris.Values.First();
         if (AddressOf(fields, target, text) is not { Port: > 0, UserInfo: "" } address
@@ -123,7 +123,7 @@ internal static class CheckRequests
                 $"{fields.Path}Interval must be given and be at most 24h, and Timeout at most 24h.");
     }
     // Returns null if the text has another form.
-    private static Uri? AddressOf(JsonFields fields, string target, string text)
+    private static Uri? AddressOf(ConsulFields fields, string target, string text)
     {
         var (server, service) = text.IndexOf('/', StringComparison.Ordinal) is >= 0 and var slash
             ? (text[..slash], text[(slash + 1)..])

@@ -10,7 +10,7 @@ internal static class ServiceRequests
     /// <summary>Reads a service.</summary>
     /// <param name="fields">The body of the request.</param>
     /// <param name="node">The address of the client's computer, which is the default of that of the service.</param>
-    public static ConsulService ReadService(JsonFields fields, string node)
+    public static ConsulService ReadService(ConsulFields fields, string node)
     {
         var name = fields.Text("Name") ?? throw fields.Missing("Name", "the name of the service");
         var id = fields.Text("ID") ?? name;
@@ -41,7 +41,7 @@ internal static class ServiceRequests
         return service with { Checks = CheckRequests.ReadAll(first is null ? checks : [first, .. checks], service) };
     }
 
-    private static ServiceWeights? ReadWeights(JsonFields fields)
+    private static ServiceWeights? ReadWeights(ConsulFields fields)
     {
         if (fields.Object("Weights") is not { } weights)
         {
@@ -55,7 +55,7 @@ internal static class ServiceRequests
         return new ServiceWeights(passing, warning);
     }
 
-    private static SortedDictionary<string, TaggedAddress>? ReadTaggedAddresses(JsonFields fields)
+    private static SortedDictionary<string, TaggedAddress>? ReadTaggedAddresses(ConsulFields fields)
     {
         var addresses = new SortedDictionary<string, TaggedAddress>(StringComparer.Ordinal);
         foreach (var (name, address) in fields.Members("TaggedAddresses"))

@@ -51,7 +51,7 @@ internal sealed class SessionRoutes(SessionStore store, ClientAddresses clients,
 
     private async Task<ConsulResponse> CreateAsync(ConsulRequest request, CancellationToken cancellation)
     {
-        var fields = JsonFields.Parse(await request.ReadBodyAsync(BodyBytesMax, cancellation).ConfigureAwait(false));
+        var fields = ConsulFields.Parse(await request.ReadBodyAsync(BodyBytesMax, cancellation).ConfigureAwait(false));
         var (behavior, ttl) = (fields.Text("Behavior") ?? ConsulSession.Release, fields.Duration("TTL"));
         var lockDelay = fields.DurationOrSeconds("LockDelay") ?? _lockDelayDefault;
         var checks = fields.Texts("Checks").Concat(fields.Texts("NodeChecks")).ToList();
@@ -99,7 +99,7 @@ internal sealed class SessionRoutes(SessionStore store, ClientAddresses clients,
             : throw new ConsulException(
                 StatusCodes.Status404NotFound, $"Session id '{request.Argument}' not found. It has ended.");
 
-    private static JsonObject Write(string id, StoredSession stored) => new()
+    private static JsonObject Write(string id, SessionWithKey stored) => new()
     {
         ["ID"] = id,
         ["Name"] = stored.Session.Name,

@@ -62,23 +62,23 @@ internal sealed class SessionStore(EtcdConnection connection) : IAsyncDisposable
     }
 
     /// <summary>Returns all sessions with their keys, by their IDs, and the revision at which they exist.</summary>
-    public async Task<(long Revision, IReadOnlyDictionary<string, StoredSession> All)> ReadAsync(
+    public async Task<(long Revision, IReadOnlyDictionary<string, SessionWithKey> All)> ReadAsync(
         CancellationToken cancellation)
     {
         var keys = await connection.ReadAsync(Range, cancellation).ConfigureAwait(false);
-        return (keys.Revision, keys.All.Values.Select(Read).OfType<StoredSession>()
+        return (keys.Revision, keys.All.Values.Select(Read).OfType<SessionWithKey>()
             .ToDictionary(found => found.Key.Key[Range.Text.Length..], StringComparer.Ordinal));
     }
 
     /// <summary>Returns a session; null if it does not exist or has ended.</summary>
-    public async Task<StoredSession?> FindAsync(string id, CancellationToken cancellation)
+    public async Task<SessionWithKey?> FindAsync(string id, CancellationToken cancellation)
     {
         var keys = await connection.ReadAsync(EtcdRange.Key(KeyOf(id)), cancellation).ConfigureAwait(false);
         return keys.Find(KeyOf(id)) is { } key ? Read(key) : null;
     }
 
     /// <summary>Renews a session and returns it; null if it has ended.</summary>
-    public async Task<StoredSession?> RenewAsync(string id, CancellationToken cancellation) =>
+    public async Task<SessionWithKey?> RenewAsync(string id, CancellationToken cancellation) =>
         await FindAsync(id, cancellation).ConfigureAwait(false) is { } found
         && await _requests.RenewLeaseAsync(found.Key.Lease, cancellation).ConfigureAwait(false)
             ? found
@@ -117,9 +117,9 @@ internal sealed class SessionStore(EtcdConnection connection) : IAsyncDisposable
         await Task.WhenAll(own.Select(session => session.DisposeAsync().AsTask())).ConfigureAwait(false);
     }
 
-    private static StoredSession? Read(EtcdKeyValue key) =>
+    private static SessionWithKey? Read(EtcdKeyValue key) =>
         RecordReader.Read(key, ConsulJson.Readable.ConsulSession) is { } session
-            ? new StoredSession(key, session)
+            ? new SessionWithKey(key, session)
             : null;
 
     // Consul ends a session after one to two times its TTL. Clients such as Patroni rely on the longer time.
