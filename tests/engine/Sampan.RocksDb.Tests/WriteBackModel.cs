@@ -61,8 +61,9 @@ internal sealed class WriteBackModel : IDisposable
     /// <inheritdoc/>
     public void Dispose()
     {
-        CloseReaders();
+        // The last drain opens further readers.
         _storage.Dispose();
+        CloseReaders();
     }
 
     private static void Expect(WriteBackStorage storage, Contents expected)
