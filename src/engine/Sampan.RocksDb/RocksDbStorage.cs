@@ -308,7 +308,10 @@ internal sealed class RocksDbStorage : IIngestingStorage
         "max_log_file_size=1048576",
         "keep_log_file_num=4",
         "block_based_table_factory={"
-        + $"{FileFormat};block_cache={options.BlockCacheBytes};cache_index_and_filter_blocks=true}}");
+        + $"{FileFormat};block_cache={options.BlockCacheBytes};cache_index_and_filter_blocks=true;"
+
+        // The read of an absent key asks the filter of each new file.
+        + "pin_l0_filter_and_index_blocks_in_cache=true}");
 
     private static void Add(nint changes, in StorageChange change)
     {

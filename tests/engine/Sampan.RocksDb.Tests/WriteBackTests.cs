@@ -172,6 +172,34 @@ public sealed class WriteBackTests : IDisposable
     }
 
     [Fact]
+    public void Deletions_among_other_keys_stay_in_the_table_until_they_delay_a_scan()
+    {
+        using var storage = new WriteBackStorage(_below, tableBytes: 8 << 20, drain => drain());
+        var batch = new StorageBatch();
+        for (var key = 0; key < 10_000; key++)
+        {
+            batch.Delete(KeyOf(key));
+            batch.Put(KeyOf(10_000 + key), "value"u8);
+            batch.Put(KeyOf(20_000 + key), "value"u8);
+        }
+
+        storage.Write(batch);
+        ScanFrom(9_900);
+        Put(storage, key: 30_000, 1);
+        Assert.Equal((0, 0), (_below.Batches, _below.Files));
+
+        ScanFrom(0);
+        Put(storage, key: 30_001, 1);
+        Assert.Equal((1, 0), (_below.Batches, _below.Files));
+
+        void ScanFrom(int key)
+        {
+            using var view = storage.Freeze();
+            Assert.Equal([10_000], ListKeys(view.Scan(KeyRange.Between(KeyOf(key), KeyOf(10_001)))));
+        }
+    }
+
+    [Fact]
     public void Views_and_cursors_outlive_the_storage()
     {
         var storage = Open();

@@ -28,20 +28,14 @@ public sealed class DatabaseTests : IDisposable
 
     public void Dispose() => _database.Dispose();
 
-    /// <summary>The size of a region is known only for flushed keys, and it is reported every 10 seconds.</summary>
     [Theory]
     [InlineData(0, 600, false)]
     [InlineData(1, 59, false)]
     [InlineData(1, 60, true)]
-    [InlineData(1 << 20, 1, false)]
-    [InlineData(1 << 20, 5, true)]
+    [InlineData(32 << 20, 59, false)]
     [InlineData(64 << 20, 0, true)]
-    public void Flush_is_due_early_if_much_of_a_region_is_in_memory(long bytes, int seconds, bool isDue)
-    {
-        using var store = new RegionStore(
-            new KeyValueOptions { Placement = new() { SplitBytes = 8 << 20, MergeBytes = 0 } });
-        Assert.Equal(isDue, store.IsFlushDue(bytes, TimeSpan.FromSeconds(seconds)));
-    }
+    public void Flush_is_due_after_a_minute_or_many_bytes(long bytes, int seconds, bool isDue) =>
+        Assert.Equal(isDue, RegionStore.IsFlushDue(bytes, TimeSpan.FromSeconds(seconds)));
 
     [Fact]
     public async Task Flush_has_a_thread_of_its_own()

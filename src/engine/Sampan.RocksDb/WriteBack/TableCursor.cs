@@ -66,12 +66,13 @@ internal sealed class TableCursor : IStorageCursor
         // The table may already have other rows.
         ObjectDisposedException.ThrowIf(_isDisposed, this);
         _isOnKey = false;
-        do
+        var skipped = 0;
+        for (Move(); _isInTable && _change is { Kind: StorageChangeKind.Delete }; Move())
         {
-            Move();
+            skipped++;
         }
-        while (_isInTable && _change is { Kind: StorageChangeKind.Delete });
 
+        _table.NoteSkipped(skipped);
         _isOnKey = _isInTable || _isBelow;
         return _isOnKey;
     }

@@ -14,7 +14,7 @@ internal sealed class WriteTable
     private const int CapacityPerKey = 128;
 
     // Each read checks all deleted ranges, and each scan steps over the deleted keys.
-    private const int ManyRanges = 32, RangesMax = 1024, ManyDeletedKeys = 8192;
+    private const int ManyRanges = 32, RangesMax = 1024, ManyDeletedKeys = 8192, ManySkippedKeys = 4096;
 
     // So many rows are added to the index or copied from it at a time, so that no thread waits long for another.
     private const int StepRows = 32;
@@ -30,6 +30,7 @@ internal sealed class WriteTable
     private int _keys;
     private int _deletedKeys;
     private int _users;
+    private volatile bool _hasDelayedScan;
 
     /// <summary>An empty table for so many bytes of rows.</summary>
     public WriteTable(int capacityBytes)
@@ -44,8 +45,12 @@ internal sealed class WriteTable
     /// <summary>The position after the last row. Not for other threads while one appends.</summary>
     public long End => Start + _rows.End;
 
-    /// <summary>Whether deletions have begun to slow down reads.</summary>
-    public bool HasManyDeletions => _ranges.Length >= ManyRanges || _deletedKeys >= ManyDeletedKeys;
+    /// <summary>
+    /// Whether deletions have begun to slow down reads, or are most of the table. Deletions that are scattered among
+    /// other keys delay no scan, and a small file for them would only cause compactions.
+    /// </summary>
+    public bool HasManyDeletions => _ranges.Length >= ManyRanges || _hasDelayedScan
+        || _deletedKeys >= Math.Max(ManyDeletedKeys, _keys / 2);
 
     /// <summary>Whether any <see cref="Layers"/> contain it.</summary>
     public bool IsUsed => Volatile.Read(ref _users) > 0;
@@ -72,6 +77,16 @@ internal sealed class WriteTable
         _ranges = [];
         _keys = 0;
         _deletedKeys = 0;
+        _hasDelayedScan = false;
+    }
+
+    /// <summary>Notes how many deleted keys a cursor has stepped over to reach its next key. Any thread.</summary>
+    public void NoteSkipped(int keys)
+    {
+        if (keys >= ManySkippedKeys)
+        {
+            _hasDelayedScan = true;
+        }
     }
 
     /// <summary>Whether a batch keeps it within its limits. An empty table accepts each batch whose rows fit.</summary>

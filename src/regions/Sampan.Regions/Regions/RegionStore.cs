@@ -26,15 +26,11 @@ internal sealed class RegionStore : IDisposable
     public const string Folder = "regions";
 
     // A crash loses what was not flushed, and the store applies it again from the log. So these limit the time of a
-    // start.
-    private const long FlushBytes = 64 << 20;
+    // start. Each flush creates a file, and small files make RocksDB compact more often. So a flush is due a little
+    // before a write-back table is full, instead of just after it.
+    private const long FlushBytes = 52 << 20;
     private static readonly TimeSpan _flushInterval = TimeSpan.FromMinutes(1);
     private static readonly TimeSpan _checkInterval = TimeSpan.FromSeconds(1);
-
-    // RocksDB estimates the size of keys in memory by the mean size of all entries, and those of sessions are small. So
-    // a region would be split late if much of it were not flushed.
-    private const int UnflushedShare = 8;
-    private static readonly TimeSpan _sizeInterval = TimeSpan.FromSeconds(5);
 
     // How long a request of a job may take. Afterwards the job begins again.
     private static readonly TimeSpan _requestTimeout = TimeSpan.FromSeconds(5);
@@ -195,8 +191,8 @@ internal sealed class RegionStore : IDisposable
     }
 
     /// <summary>Whether the bytes that were written since the previous flush, this long ago, need the next.</summary>
-    public bool IsFlushDue(long bytes, TimeSpan age) => bytes >= FlushBytes || (bytes > 0 && age >= _flushInterval)
-        || (bytes >= _options.Placement.SplitBytes / UnflushedShare && age >= _sizeInterval);
+    public static bool IsFlushDue(long bytes, TimeSpan age) =>
+        bytes >= FlushBytes || (bytes > 0 && age >= _flushInterval);
 
     /// <inheritdoc/>
     public void Dispose()
