@@ -20,15 +20,25 @@ internal sealed class SagaCluster : IDisposable
 
     /// <summary>Starts all processes, and waits until they answer.</summary>
     public static Task<SagaCluster> StartAsync(CancellationToken cancellation) =>
-        StartAsync(folder: null, cancellation);
+        StartAsync(folder: null, memoryBytes: null, cancellation);
 
-    /// <summary>The same with the members and the program of the build in a directory; null for this build.</summary>
-    public static async Task<SagaCluster> StartAsync(string? folder, CancellationToken cancellation)
+    /// <summary>Starts the processes of a build, and waits until they answer.</summary>
+    /// <param name="folder">The directory of the build; null for this build.</param>
+    /// <param name="memoryBytes">The memory of each member; null for that of the machine.</param>
+    /// <param name="cancellation">Ends the wait.</param>
+    public static async Task<SagaCluster> StartAsync(string? folder, long? memoryBytes, CancellationToken cancellation)
     {
         var members = new ServerCluster(folder is null ? Programs.Sampan : Path.Combine(folder, "sampan"))
         {
-            // Members that are not compiled ahead of time would otherwise compile during the first minute.
-            Configure = (_, start) => start.Environment["DOTNET_TieredCompilation"] = "0",
+            Configure = (_, start) =>
+            {
+                // Members that are not compiled ahead of time would otherwise compile during the first minute.
+                start.Environment["DOTNET_TieredCompilation"] = "0";
+                if (memoryBytes is { } limit)
+                {
+                    start.Environment["DOTNET_GCHeapHardLimit"] = $"{limit:X}";
+                }
+            },
         };
         await members.StartAsync(cancellation);
         var services = await StartServicesAsync(cancellation);

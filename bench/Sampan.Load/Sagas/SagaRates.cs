@@ -55,16 +55,17 @@ internal static class SagaRates
     }
 
     /// <summary>Warms a cluster up, and returns the run with the median rate.</summary>
-    public static async Task<Result> MeasureAsync(SagaCluster cluster, CancellationToken cancellation)
+    public static async Task<Result> MeasureAsync(
+        SagaCluster cluster, int runs, TimeSpan duration, CancellationToken cancellation)
     {
         await AskAsync(cluster.Program, _warmUp, cancellation);
         await Console.Error.WriteLineAsync("measuring", cancellation);
         List<Result> results = [];
-        for (var run = 0; run < Runs; run++)
+        for (var run = 0; run < runs; run++)
         {
             var members = cluster.Members.CpuSeconds;
             var program = cluster.Program.ProcessorTime;
-            var calls = await AskAsync(cluster.Program, _duration, cancellation);
+            var calls = await AskAsync(cluster.Program, duration, cancellation);
             results.Add(new Result(
                 calls,
                 TimeSpan.FromSeconds(cluster.Members.CpuSeconds - members) / calls.Count,
@@ -73,13 +74,13 @@ internal static class SagaRates
         }
 
         await Console.Error.WriteLineAsync("measured", cancellation);
-        return results.OrderBy(result => result.Calls.Rate).ElementAt(Runs / 2);
+        return results.OrderBy(result => result.Calls.Rate).ElementAt(runs / 2);
     }
 
     private static async Task<Result> MeasureBuildAsync(string? folder, CancellationToken cancellation)
     {
-        using var cluster = await SagaCluster.StartAsync(folder, cancellation);
-        return await MeasureAsync(cluster, cancellation);
+        using var cluster = await SagaCluster.StartAsync(folder, memoryBytes: null, cancellation);
+        return await MeasureAsync(cluster, Runs, _duration, cancellation);
     }
 
     private static async Task<Callers> MeasurePeerAsync(string script, int nodes, CancellationToken cancellation)

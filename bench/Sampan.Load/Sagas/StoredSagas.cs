@@ -10,6 +10,12 @@ internal static class StoredSagas
     private const int FewWaiting = 1000;
     private const double Mebibyte = 1 << 20;
 
+    // A member fills its caches, which get a share of its memory. With little memory, the rest shows what it needs.
+    private const long MemberBytes = 256 << 20;
+
+    // Long enough to include the compactions that the sagas cause.
+    private static readonly TimeSpan _duration = TimeSpan.FromMinutes(2);
+
     // Members return memory after ten seconds without requests, and regions finish their splits.
     private static readonly TimeSpan _rest = TimeSpan.FromSeconds(30);
     private static readonly BootTimeProvider _time = new();
@@ -21,26 +27,29 @@ internal static class StoredSagas
     public static async Task<IReadOnlyList<Figure>> MeasureFinishedAsync(CancellationToken cancellation)
     {
         var count = Count ?? 5_000_000;
-        double full;
+        SagaRates.Result full;
         using (var cluster = await SagaCluster.StartAsync(cancellation))
         {
             var original = SagaProgram.Run(services: 1, callers: 1, TimeSpan.FromSeconds(1));
             await SagaCluster.AskAsync(cluster.Program, original, cancellation);
             await SagaCopies.AddAsync("order-0", count, cancellation);
             await Task.Delay(_rest, _time, cancellation);
-            full = (await SagaRates.MeasureAsync(cluster, cancellation)).Calls.Rate;
+            full = await SagaRates.MeasureAsync(cluster, runs: 1, _duration, cancellation);
         }
 
         // The speed of a machine can change during the long time that the copies take.
         using var empty = await SagaCluster.StartAsync(cancellation);
-        var fresh = (await SagaRates.MeasureAsync(empty, cancellation)).Calls.Rate;
+        var fresh = await SagaRates.MeasureAsync(empty, runs: 1, _duration, cancellation);
+        var finished = $"with {TextOf(count)} finished ones";
         return
         [
-            new("Sagas per second in a new cluster", fresh, 0, string.Empty) { IsMinimum = true },
-            new($"Sagas per second with {TextOf(count)} finished ones", full, 0.8 * fresh, string.Empty)
+            new("Sagas per second in a new cluster", fresh.Calls.Rate, 0, string.Empty) { IsMinimum = true },
+            new($"Sagas per second {finished}", full.Calls.Rate, 0.8 * fresh.Calls.Rate, string.Empty)
             {
                 IsMinimum = true,
             },
+            new("CPU time of the members for a saga in a new cluster", fresh.Members.TotalMilliseconds, 1, "ms"),
+            new($"CPU time of the members for a saga {finished}", full.Members.TotalMilliseconds, 1, "ms"),
         ];
     }
 
@@ -48,7 +57,7 @@ internal static class StoredSagas
     public static async Task<IReadOnlyList<Figure>> MeasureWaitingAsync(CancellationToken cancellation)
     {
         var count = Count ?? 1_000_000;
-        using var cluster = await SagaCluster.StartAsync(cancellation);
+        using var cluster = await SagaCluster.StartAsync(folder: null, MemberBytes, cancellation);
         await SagaCluster.AskAsync(cluster.Program, SagaProgram.Store(FewWaiting), cancellation);
         var few = await MeasureMemoryAsync(cluster, cancellation);
         await SagaCopies.AddAsync(WaitingSaga.Name, count - FewWaiting, cancellation);
