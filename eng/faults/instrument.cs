@@ -17,8 +17,7 @@ var hit = tests.MainModule.GetType("Sampan.Fuzz.Tests.Coverage").Methods.Single(
 
 // The numbers of the places. They are equal for the same code.
 var numbers = new Random(1);
-string[] projects =
-    ["Model", "Transport", "Storage", "Grpc", "Mvcc", "Engine", "Etcd.Machine", "Queue", "Queue.Machine"];
+string[] projects = ["Base", "Transport", "Storage", "Grpc", "Etcd.Machine", "Queue", "Queue.Machine"];
 foreach (var project in projects)
 {
     var path = Path.Combine(folder, $"Sampan.{project}.dll");

@@ -62,9 +62,11 @@ void Build()
 {
     // This searches for no bug, but builds the sources if necessary.
     Do(root, ["run", "-c", "Release", "eng/faults/seeded-bugs.cs", "--", "find", "--bugs", "none", .. more]);
-    // Copy all tests, because some projects share files. The server embeds the icon.
+    // Copy all tests, because some projects share files. The copy of the workloads already exists, and has bugs.
+    // The server embeds the icon.
     var tests = Directory.EnumerateFiles(Path.Combine(root, "tests"), "*", SearchOption.AllDirectories);
-    foreach (var file in tests.Where(IsSource).Append(Path.Combine(root, "eng", "packaging", "icon.svg")))
+    var unchanged = tests.Where(IsSource).Where(path => !path.Contains("/Sampan.Simulation.Workloads/"));
+    foreach (var file in unchanged.Append(Path.Combine(root, "eng", "packaging", "icon.svg")))
     {
         var target = Path.Combine(tree, Path.GetRelativePath(root, file));
         Directory.CreateDirectory(Path.GetDirectoryName(target)!);
@@ -123,10 +125,18 @@ string[] NamedFor(string bug, string project) =>
 
 bool IsChosen(string file) => chosen is null || chosen.Contains(Path.GetFileNameWithoutExtension(file));
 
-// The tests of the projects that contain the bug.
+// The tests of the projects that contain the bug. Some folders of a project have tests of their own.
 static IEnumerable<string> TestsOf(string file) => File.ReadLines(file)
-    .Where(line => line.StartsWith("src/"))
-    .Select(line => $"{line.Split('/').First(folder => folder.StartsWith("Sampan."))}.Tests").Distinct();
+    .Where(line => line.StartsWith("src/") || line.StartsWith("tests/"))
+    .Select(path => path.Split('/') switch
+    {
+        ["tests", ..] => "Simulation",
+        [_, _, "Sampan.Etcd", "Runtime", ..] => "Etcd.Runtime",
+        [_, _, _, var folder and ("Model" or "Engine" or "Store" or "Mvcc" or "Placement"), ..] => folder,
+        [_, _, "Sampan.Regions.Protocol", ..] => "Regions.Machine",
+        var parts => parts[2]["Sampan.".Length..],
+    })
+    .Select(name => $"Sampan.{name}.Tests").Distinct();
 
 // The folder of the test project that contains these tests, in the copy.
 string FolderOf(string project)

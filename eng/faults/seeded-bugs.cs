@@ -39,7 +39,7 @@ void Build()
         sources[file] = File.ReadAllText(Path.Combine(root, file));
     }
 
-    foreach (var file in FilesOf(Path.Combine(root, "src")).Concat(LivesFiles()))
+    foreach (var file in ProductFiles().Concat(LivesFiles()))
     {
         sources[Path.GetRelativePath(root, file)] = File.ReadAllText(file);
     }
@@ -55,8 +55,13 @@ void Build()
     }
 
     sources["src/engine/Sampan.Base/SeededBug.cs"] = Sources.SeededBug;
-    sources["src/regions/Sampan.Regions.Protocol/Placement/Runner.cs"] =
-        """[assembly: System.Runtime.CompilerServices.InternalsVisibleTo("runner")]""";
+    foreach (var project in Directory.GetDirectories(Path.Combine(root, "src"))
+        .SelectMany(parent => Directory.GetDirectories(parent, "Sampan.*")))
+    {
+        sources[$"{Path.GetRelativePath(root, project)}/RunnerFriend.cs"] =
+            """[assembly: System.Runtime.CompilerServices.InternalsVisibleTo("runner")]""";
+    }
+
     sources["runner/runner.csproj"] = Sources.Runner;
     sources["runner/Hunter.cs"] = Sources.Hunter;
     sources["runner/Program.cs"] = string.Join('\n', File.ReadAllLines(Path.Combine(root, "eng", "faults", "sim.cs"))
@@ -158,8 +163,7 @@ Finding Look(Process hunter, Bug bug, int number)
 // Returns a hash of all files on which the build with the bugs depends.
 string Fingerprint()
 {
-    var files = Directory.EnumerateFiles(Path.Combine(root, "src"), "*.*", SearchOption.AllDirectories)
-        .Where(path => !IsBuilt(path))
+    var files = ProductFiles()
         .Concat(Directory.EnumerateFiles(folder)).Concat(PlacementFiles()).Concat(RestoreFiles()).Concat(LivesFiles())
         .Append(Path.Combine(root, "eng/faults/sim.cs")).Append(Path.Combine(root, "eng/faults/seeded-bugs.cs"));
     using var sha = System.Security.Cryptography.IncrementalHash.CreateHash(
@@ -172,6 +176,9 @@ string Fingerprint()
 
     return Convert.ToHexString(sha.GetHashAndReset());
 }
+
+IEnumerable<string> ProductFiles() =>
+    FilesOf(Path.Combine(root, "src")).Concat(FilesOf(Path.Combine(root, "tests/Sampan.Simulation.Workloads")));
 
 IEnumerable<string> LivesFiles() => !isLives ? [] :
 [
@@ -266,7 +273,7 @@ internal sealed record Finding(Bug Bug, long Seeds, string Sign)
 internal sealed record Bug(string Name, string What, IReadOnlyList<(string Path, string Goes, string Comes)> Hunks)
 {
     // A bug in the simulator's own version of a component says nothing about the product's version.
-    public string Place => Hunks.Any(hunk => hunk.Path.StartsWith("src/testing/", StringComparison.Ordinal))
+    public string Place => Hunks.Any(hunk => hunk.Path.StartsWith("tests/", StringComparison.Ordinal))
         ? "the simulator's imitations"
         : "the product";
 

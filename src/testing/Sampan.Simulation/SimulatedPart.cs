@@ -7,21 +7,18 @@ using Sampan.Testing.Files;
 namespace Sampan.Simulation;
 
 /// <summary>
-/// A part of Sampan in one run, such as the queue: its state machines, clients and checks. The parts are in the
-/// optional package <see cref="Package"/>, because they depend on most of Sampan.
+/// A part of Sampan in one run, such as the queue: its state machines, clients and checks. The parts are in
+/// <c>tests/Sampan.Simulation.Workloads</c>, because they depend on most of Sampan.
 /// </summary>
 internal abstract class SimulatedPart
 {
-    /// <summary>The package with the parts.</summary>
-    public const string Package = "Sampan.Simulation.Workloads";
+    private const string FactoryName = "Sampan.Simulation.Parts.ProductPart, Sampan.Simulation.Workloads";
 
-    private const string FactoryName = $"Sampan.Simulation.Parts.ProductPart, {Package}";
-
-    /// <summary>Creates the part for the workload of a run; null without the package.</summary>
+    /// <summary>Creates the part for the workload of a run; null outside of Sampan's own tests.</summary>
     public static Func<SimulationWorld, SimulatedPart>? Factory { get; } =
         Type.GetType(FactoryName)?.GetMethod("Create")?.CreateDelegate<Func<SimulationWorld, SimulatedPart>>();
 
-    /// <summary>Whether a workload can run with the packages that the application has.</summary>
+    /// <summary>Whether a workload can run in this process.</summary>
     public static bool IsAvailable(SimulatedWorkload workload) =>
         Factory is not null || workload is SimulatedWorkload.Registers or SimulatedWorkload.Commands;
 

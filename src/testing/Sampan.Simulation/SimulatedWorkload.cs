@@ -2,7 +2,7 @@ namespace Sampan.Simulation;
 
 /// <summary>
 /// Which state machine the groups replicate. All but <see cref="Registers"/> and <see cref="Commands"/> test Sampan
-/// itself, and need the package <c>Sampan.Simulation.Workloads</c>.
+/// itself, and are not available to applications.
 /// </summary>
 public enum SimulatedWorkload
 {

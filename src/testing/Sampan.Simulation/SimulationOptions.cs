@@ -61,7 +61,7 @@ public sealed record SimulationOptions
             Workload is null || SimulatedPart.IsAvailable(Workload.Value),
             nameof(Workload),
             $"{Workload}",
-            $"Registers or Commands, unless the project references the package {SimulatedPart.Package}");
+            "Registers or Commands, because the other workloads exist only in Sampan's own tests");
         Require(
             ElectionTimeout > TimeSpan.FromMilliseconds(200),
             nameof(ElectionTimeout),

@@ -42,7 +42,7 @@ public sealed class SeededBugTests(ITestOutputHelper output)
     {
         var readme = File.ReadAllText(Path.Combine(RepositoryRoot.Path, "eng", "faults", "seeded-bugs", "README.md"));
         var imitated = Files().Where(file => Hunks(File.ReadAllLines(file))
-            .Any(hunk => hunk.Path.StartsWith("src/testing/", StringComparison.Ordinal))).Select(NameOf).ToArray();
+            .Any(hunk => hunk.Path.StartsWith("tests/", StringComparison.Ordinal))).Select(NameOf).ToArray();
         Assert.Contains(
             $"{Files().Length - imitated.Length} bugs are in the product, and {imitated.Length} are in",
             readme,
@@ -78,7 +78,7 @@ public sealed class SeededBugTests(ITestOutputHelper output)
     {
         for (var i = 0; i < lines.Length; i++)
         {
-            if (lines[i].StartsWith("src/", StringComparison.Ordinal))
+            if (lines[i].Split('/') is ["src" or "tests", ..])
             {
                 var goes = lines[(i + 1)..].TakeWhile(line => line.StartsWith('-')).Select(line => line[1..]);
                 yield return (lines[i], string.Join('\n', goes));
