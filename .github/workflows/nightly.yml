@@ -12,7 +12,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        part: [cluster, kills, queue, services, clients, transactions, power, sqlite, upgrades, packages, chart, wine, release, seeds, seeded-bugs]
+        part: [cluster, kills, queue, services, faults, clients, transactions, power, sqlite, upgrades, packages, chart, wine, release, seeds, seeded-bugs]
     runs-on: ubuntu-24.04
     timeout-minutes: 60
     steps:

@@ -2,8 +2,9 @@
 name: Test
 on:
   push:
-    branches: ["**"]
+    branches: [main] # Other branches are tested in their pull requests.
   pull_request:
+  workflow_dispatch:
 permissions:
   contents: read
 
