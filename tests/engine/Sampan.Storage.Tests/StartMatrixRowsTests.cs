@@ -23,7 +23,7 @@ public sealed class StartMatrixRowsTests
             .Where(method => method.Name.StartsWith("Row_", StringComparison.Ordinal))
             .Select(method => int.Parse(method.Name.AsSpan(4, 2), CultureInfo.InvariantCulture))
             .ToHashSet();
-        // The tests of Sampan.Store cover the rows about complete replicas.
+        // The tests in Sampan.Store.Tests cover the rows about complete replicas.
         Assert.Equal(rows.Where(row => row <= 21), tests.Order());
     }
 
