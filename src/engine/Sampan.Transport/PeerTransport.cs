@@ -21,11 +21,8 @@ public sealed class PeerTransport : ITransport, IDisposable
     private readonly TimeProvider _time;
     private readonly GuardedPeerEvents _events;
     private readonly ConcurrentDictionary<StoreId, Peer> _peers = new();
-    private readonly SharedAppends _appends = new();
+    private readonly PeerSender _sender;
     private readonly ConcurrentDictionary<PeerStream, bool> _streams = new();
-
-    // Streams with messages that wait for a flush. Each is here once.
-    private readonly ConcurrentQueue<PeerStream> _waiting = new();
     private readonly ManualResetEventSlim _stop = new(initialState: false);
     private readonly Socket[] _listeners;
     private readonly ConcurrentDictionary<StoreId, DialSchedule> _schedules = new();
@@ -55,6 +52,7 @@ public sealed class PeerTransport : ITransport, IDisposable
         _options = options;
         _time = time;
         _prng = prng;
+        _sender = new PeerSender(_peers);
         _events = new GuardedPeerEvents(events);
         Addresses = new ReportedAddresses(options.AdvertisedAddress, (store, addresses) =>
         {
@@ -159,64 +157,13 @@ public sealed class PeerTransport : ITransport, IDisposable
     }
 
     /// <inheritdoc/>
-    public void Send(StoreId to, StoreMessage message) => Send(to, message, mayWait: false);
+    public void Send(StoreId to, StoreMessage message) => _sender.Send(to, message, mayWait: false, _handler);
 
     /// <inheritdoc/>
-    public void Enqueue(StoreId to, StoreMessage message) => Send(to, message, mayWait: true);
+    public void Enqueue(StoreId to, StoreMessage message) => _sender.Send(to, message, mayWait: true, _handler);
 
     /// <inheritdoc/>
-    public void Flush()
-    {
-        while (_waiting.TryDequeue(out var stream))
-        {
-            stream.Flush();
-        }
-
-        _appends.Clear();
-    }
-
-    private bool TrySend(PeerStream stream, Traffic traffic, StoreMessage message, bool mayWait)
-    {
-        var entries = message.Raft is { Kind: MessageKind.Append } append ? _appends.Encode(append.Entries) : null;
-        var isSent = stream.TrySend(traffic, message, mayWait, out var waits, entries);
-        entries?.Release();
-        if (waits)
-        {
-            _waiting.Enqueue(stream);
-        }
-
-        return isSent;
-    }
-
-    private void Send(StoreId to, StoreMessage message, bool mayWait)
-    {
-        var traffic = PriorityClasses.TrafficOf(message);
-        var stream = _peers.TryGetValue(to, out var peer) ? peer.Current : null;
-        if (stream is not null && TrySend(stream, traffic, message, mayWait))
-        {
-            return;
-        }
-
-        peer?.Counter.AddSendFailure();
-        if (traffic == Traffic.Append)
-        {
-            _handler?.PeerUnreachable(to, message.Group);
-        }
-        else if (stream is not null && (traffic == Traffic.Snapshot || message.Forward is not null))
-        {
-            // This message must not be lost without its stream, so the stream is closed. The stream's thread reports
-            // the loss.
-            stream.End();
-        }
-        else if (message.Forward is not null)
-        {
-            _handler?.PeerLost(new StoreConnection(to, default, 0));
-        }
-        else if (message.Snapshot is not null)
-        {
-            _handler?.SnapshotUnsent(to, message.Snapshot);
-        }
-    }
+    public void Flush() => _sender.Flush();
 
     /// <inheritdoc/>
     public void Expel(StoreConnection from, string reason)
