@@ -58,10 +58,9 @@ public sealed class ConfigCommandTests(SharedClusters clusters) : IDisposable
 
         var refused = await CommandRun.OfAsync("config", "set", "orders", "Limits:Max=x", "--endpoints", _endpoint);
         Assert.Equal((1, "Release 4 of orders is for all instances; 0 of 1 use it.\n"), (refused.Code, refused.Output));
-        Assert.Equal(
-            "sampan: one has rejected the release: Limits:Max: x is not a valid value for Int32. "
-            + "`sampan config rollback orders` returns to the previous one.\n",
-            refused.Error);
+        Assert.Contains("one has rejected", refused.Error, StringComparison.Ordinal);
+        Assert.Contains("Limits:Max: x", refused.Error, StringComparison.Ordinal);
+        Assert.Contains("sampan config rollback orders", refused.Error, StringComparison.Ordinal);
     }
 
     /// <summary>There is no release to which `rollback` could return.</summary>

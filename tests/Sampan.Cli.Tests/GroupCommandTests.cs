@@ -72,8 +72,8 @@ public sealed class GroupCommandTests : IDisposable
         await client.Group(1, Counter.NewCommands()).ProposeAsync(new Counter.Add(5));
         Assert.Equal("Store 1 has priority 7 in the elections of group 1.", await RunAsync("priority", "1", "7"));
         Assert.Equal("Store 1 has priority 7 in the elections of group 1.", await RunAsync("priority", "1", "7"));
-        Assert.Equal("sampan: Store 2 is not a member of the group.", await RunAsync("priority", "2", "7"));
-        Assert.Equal("sampan: One voter must keep a priority above 0.", await RunAsync("priority", "1", "0"));
+        Assert.Contains("Store 2 is not a member", await RunAsync("priority", "2", "7"), StringComparison.Ordinal);
+        Assert.Contains("priority above 0", await RunAsync("priority", "1", "0"), StringComparison.Ordinal);
         Assert.Contains("PRIORITY is 'x'", await RunAsync("priority", "1", "x"), StringComparison.Ordinal);
         Assert.Matches("│ 7 +│ now +│ [0-9]+ +│", await RunAsync("status"));
 

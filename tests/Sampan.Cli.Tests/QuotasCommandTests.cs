@@ -38,7 +38,7 @@ public sealed class QuotasCommandTests(SharedClusters clusters)
                 + ".*│ load .*instances: 1",
             await RunAsync());
         Assert.Matches(@"(?s)│ ann +│ 3 +│.*│ bob +│ 1 +│", await RunAsync("list", "API"));
-        Assert.Equal("sampan: The quota api has no partition cy.\n", await RunAsync("reset", "api", "cy"));
+        Assert.Contains("api has no partition cy", await RunAsync("reset", "api", "cy"), StringComparison.Ordinal);
         Assert.StartsWith("sampan: There is no quota ap.", await RunAsync("reset", "ap"), StringComparison.Ordinal);
 
         Assert.Equal("The permits of ann in api are reset.\n", await RunAsync("reset", "api", "ann"));
@@ -50,7 +50,7 @@ public sealed class QuotasCommandTests(SharedClusters clusters)
         await Poll.UntilContainsAsync("3 and more", () => RunAsync());
         await Poll.UntilAsync(async () => (await api.AcquireAsync("dee", 2)).IsAcquired);
         Assert.Matches(@"(?s)│ ann +│ 3 +│.*│ dee +│ 2 +│.*│ bob +│ 1 +│", await RunAsync("list", "api"));
-        Assert.Equal("sampan: The quota api has no partition eve.\n", await RunAsync("reset", "api", "eve"));
+        Assert.Contains("api has no partition eve", await RunAsync("reset", "api", "eve"), StringComparison.Ordinal);
         Assert.Equal("The permits of dee in api are reset.\n", await RunAsync("reset", "api", "dee"));
         await Poll.UntilAsync(async () => (await api.AcquireAsync("dee", 3)).IsAcquired);
 

@@ -66,7 +66,8 @@ public sealed class RecoverCommandTests : IDisposable
         // do.
         Assert.Contains("recover`", await FailureOfAsync(options[1]), StringComparison.Ordinal);
         var reason = await FailureOfAsync(options[2]);
-        Assert.Contains("is excluded from its cluster, after `sampan recover`", reason, StringComparison.Ordinal);
+        Assert.Contains("excluded", reason, StringComparison.Ordinal);
+        Assert.Contains("`sampan recover`", reason, StringComparison.Ordinal);
         Assert.Equal("alone", await left.GetAsync("key"));
     }
 

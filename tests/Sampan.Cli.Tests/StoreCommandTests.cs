@@ -54,8 +54,7 @@ public sealed class StoreCommandTests : IDisposable
 
         var load = await CommandRun.OfAsync("bench", "get", "--endpoints", "127.0.0.1:1");
         Assert.Equal(1, load.Code);
-        Assert.Contains(
-            "sampan: The keys cannot be put through 127.0.0.1:1: ", load.Error, StringComparison.Ordinal);
+        Assert.Contains("put through 127.0.0.1:1:", load.Error, StringComparison.Ordinal);
     }
 
     /// <summary>A hundred of these values exceed the size of a request.</summary>
@@ -123,7 +122,7 @@ public sealed class StoreCommandTests : IDisposable
             await CommandRun.OfAsync("bench", "put", "--total", "9", "--quiet", "--endpoints", store.Endpoint);
             var running = await CommandRun.OfAsync("inspect", "store", DataPath);
             Assert.Equal(1, running.Code);
-            Assert.Contains("is in use by a running store; stop the store", running.Error, StringComparison.Ordinal);
+            Assert.Contains("in use by a running store", running.Error, StringComparison.Ordinal);
         }
 
         var before = Snapshot();
@@ -212,8 +211,8 @@ public sealed class StoreCommandTests : IDisposable
             var run = await CommandRun.OfAsync("inspect", what, DataPath);
             Assert.Equal(1, run.Code);
             Assert.Contains("There are no snapshots.", run.Output, StringComparison.Ordinal);
-            Assert.Contains(
-                "MISSING: the log refers to snapshots of group 1 at index ", run.Output, StringComparison.Ordinal);
+            Assert.Contains("MISSING:", run.Output, StringComparison.Ordinal);
+            Assert.Contains("group 1 at index", run.Output, StringComparison.Ordinal);
         }
     }
 

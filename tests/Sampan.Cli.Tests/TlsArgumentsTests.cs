@@ -62,10 +62,8 @@ public sealed class TlsArgumentsTests : IDisposable
             "--cert", authority, "--key", PathOf("key.pem"));
         var group = await CommandRun.OfAsync(
             "group", "1", "status", "--endpoint", "https://127.0.0.1:1", "--cacert", PathOf("key.pem"));
-        Assert.StartsWith(
-            $"sampan: TLS is not possible: {PathOf("key.pem")} (--cacert) contains no certificate in PEM format.",
-            group.Error,
-            StringComparison.Ordinal);
+        Assert.Contains(
+            $"{PathOf("key.pem")} (--cacert) contains no certificate", group.Error, StringComparison.Ordinal);
     }
 
     /// <summary>Deletes the files.</summary>

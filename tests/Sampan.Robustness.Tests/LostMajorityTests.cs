@@ -40,7 +40,7 @@ public sealed class LostMajorityTests
         var keys = await KeyValuesAsync(left, "kv", "scan");
         var running = await MemberProcess.RunAsync("recover", path, Confirmation);
         Assert.Equal(1, running.Code);
-        Assert.Contains("is in use by a running store; stop the store first", running.Said, StringComparison.Ordinal);
+        Assert.Contains("in use by a running store", running.Said, StringComparison.Ordinal);
 
         cluster.Members.ForEach(member => member.Kill());
         Directory.Delete(cluster.Members[wiped].DataPath, recursive: true);

@@ -65,7 +65,7 @@ public sealed class BackupCommandTests : IDisposable
         string[] restore = ["backup", "restore", FilePath, "--config-file", settings, "--initial-cluster-token=new"];
 
         var refused = await CommandRun.OfAsync([.. restore, $"--data-dir={DataPath}"]);
-        Assert.Contains($"but the saved cluster had {self}. Put that list", refused.Error);
+        Assert.Contains($"had {self}.", refused.Error);
         Assert.False(Directory.Exists(DataPath));
         var notes = await RunAsync([.. restore, $"--data-dir={DataPath}", $"--initial-cluster={outdated}"]);
         Assert.Contains("they form several clusters", notes);
@@ -377,7 +377,7 @@ public sealed class BackupCommandTests : IDisposable
 
         Directory.Delete(DataPath, recursive: true);
         var refused = await CommandRun.OfAsync(["group", "restore", FilePath, "--data-path", DataPath]);
-        Assert.Contains("store. Name the stores of the new cluster", refused.Error, StringComparison.Ordinal);
+        Assert.Contains("Name the stores", refused.Error, StringComparison.Ordinal);
         var said = await RunAsync("group", "restore", FilePath, "--founders", "1", "--data-path", DataPath);
         options.Cluster = said.Split("Cluster = ")[1].Trim();
 

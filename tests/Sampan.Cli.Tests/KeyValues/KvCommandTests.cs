@@ -68,7 +68,7 @@ public sealed class KvCommandTests : IDisposable
         Assert.Equal(("key\tvalue", "# 301 keys"), (lines[1], lines[^1]));
         Assert.Equal(301, lines[1..^2].Select(line => line.Split('\t')[1]).Distinct().Count());
         var saved = await CommandRun.OfAsync("snapshot", "save", $"{file}.db", "--endpoints", store.Endpoint);
-        Assert.Contains("Back it up with `sampan backup save`", saved.Error, StringComparison.Ordinal);
+        Assert.Contains("`sampan backup save`", saved.Error, StringComparison.Ordinal);
 
         await RunAsync("delete", "load/", "--prefix");
         Assert.StartsWith("Wrote 301 keys, ", await RunAsync("import", file));

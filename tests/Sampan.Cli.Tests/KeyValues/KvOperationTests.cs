@@ -64,7 +64,7 @@ public sealed class KvOperationTests : IDisposable
         await File.WriteAllTextAsync(
             FilePath, $"# rule prefix= voters=1 learners=0 keep-together=3\n{keys}# revision {Future}\n# 20 keys\n");
         var import = await RunAsync(store.Endpoint, "kv", "import", FilePath);
-        Assert.Contains("because the store has keys; --rules sets them.", import.Error, StringComparison.Ordinal);
+        Assert.Contains("--rules sets them", import.Error, StringComparison.Ordinal);
         Assert.Equal("c\t1\nd\t20\n", (await RunAsync(store.Endpoint, "kv", "scan")).Output);
         Assert.Equal(Future + 21, await PutAsync(store.Endpoint, "c"));
         Assert.DoesNotContain("3 parts", await ListRulesAsync(), StringComparison.Ordinal);

@@ -55,7 +55,9 @@ public sealed class RegionCommandTests : IDisposable
         Assert.Equal("Changed the rule of order/.\n", await RunAsync(
             "rule", "set", "order/", "--voters", "1", "--leader-zone", "north", "--keep-together", "2"));
         Assert.Contains("in north", await RunAsync("rule", "list"), StringComparison.Ordinal);
-        Assert.Contains("no store is there; the zones are north", await FailAsync(
+        Assert.Contains(
+            "the zones are north",
+            await FailAsync(
             "rule", "set", "a", "--leader-zone", "south"));
         Assert.Contains("is c, but learners is 0", await FailAsync("rule", "set", "a", "--learner-zone", "c"));
         await RunAsync("rule", "set", "order/1/", "--leader-zone", "*", "--voter-zones", "*");

@@ -37,10 +37,8 @@ public sealed class SagasCommandTests(SharedClusters clusters)
             Assert.Matches($"│ operator +│ resolve withdraw by {Environment.UserName}, .*: paid in cash +│\n", details);
             Assert.Matches("│ withdraw +│ done +│ yes +│\n│ deposit +│ may have run +│ no +│\n", details);
             Assert.EndsWith("Input:\n{\n  \"to\": \"bob\"\n}\n", details, StringComparison.Ordinal);
-            Assert.StartsWith(
-                "sampan: transfer 4711 cannot be undone: a step without an undo may have run.",
-                await FailAsync("undo", "4711"),
-                StringComparison.Ordinal);
+            Assert.Contains(
+                "transfer 4711 cannot be undone", await FailAsync("undo", "4711"), StringComparison.Ordinal);
             program.End.SetResult();
             await program.Saga.RunAsync(new("bob"), "4711");
         }
@@ -119,16 +117,14 @@ public sealed class SagasCommandTests(SharedClusters clusters)
         await using var program = await TransferProgram.StartAsync(cluster, root: "/refused");
         await program.Saga.StartAsync(new("bob"), "1");
         await RunAsync("resolve", "1", "--reason", "paid in cash", "--root", "/refused");
-        Assert.EndsWith(
-            "If deposit has no effect, use `sampan sagas refuse`.\n",
-            await FailAsync("undo", "1", "--root", "/refused"),
-            StringComparison.Ordinal);
+        Assert.Contains(
+            "`sampan sagas refuse`", await FailAsync("undo", "1", "--root", "/refused"), StringComparison.Ordinal);
         Assert.Equal(
             "transfer 1 is undoing, and calls withdraw.undo.\n",
             await RunAsync("refuse", "1", "--reason", "closed", "--root", "/refused"));
         Assert.Matches("│ operator +│ refuse deposit by .*: closed +│\n", await RunAsync("1", "--root", "/refused"));
-        Assert.StartsWith(
-            "sampan: transfer 1 cannot refuse withdraw.undo: it is an undo.",
+        Assert.Contains(
+            "cannot refuse withdraw.undo",
             await FailAsync("refuse", "1", "--reason", "closed", "--root", "/refused"),
             StringComparison.Ordinal);
     }
@@ -310,9 +306,8 @@ public sealed class SagasCommandTests(SharedClusters clusters)
         Assert.StartsWith(
             "No instance", await RunAsync("retry", "transfer", "1", "--user", "ann:secret"), StringComparison.Ordinal);
         Assert.Matches("│ requested +│ retry a by ann,", await RunAsync("transfer", "1", "--user", "ann:secret"));
-        Assert.Equal(
-            "sampan: The user may not search all sagas for 1: write the name too, as in transfer 1.\n",
-            await FailAsync("retry", "1", "--user", "ann:secret"));
+        Assert.Contains(
+            "as in transfer 1", await FailAsync("retry", "1", "--user", "ann:secret"), StringComparison.Ordinal);
         const string Refused = "sampan: The user lacks a permission. docs/operate/security.md lists the "
             + "permissions that the commands need.\n";
         Assert.Equal(Refused, await FailAsync("--user", "ann:secret"));

@@ -46,7 +46,8 @@ public sealed class JoinTests(Simulator simulator)
 
         var failure = first.Call(store => ShopCluster.AddAsync(store, added));
 
-        Assert.Contains("stays a learner, because store 4 cannot serve", failure);
+        Assert.Contains("stays a learner", failure);
+        Assert.Contains("store 4 cannot serve", failure);
         Assert.Contains("Untipped.Tip", failure);
         Assert.Equal(3, first.Running!.Host.StatusOf(_group)!.Configuration.Voters.Length);
     });

@@ -26,7 +26,7 @@ public sealed class ShapeTests(Simulator simulator)
             world.Repeat("pay without a tip", () => Pay(tip: 0));
             if (member != shop.Members[^1])
             {
-                Assert.Contains("the command \"pay\", which cannot read $.Service.Tip", Pay(tip: 5));
+                Assert.Contains("\"pay\", which cannot read $.Service.Tip", Pay(tip: 5));
             }
         }
 

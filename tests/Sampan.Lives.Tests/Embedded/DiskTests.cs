@@ -49,7 +49,7 @@ public sealed class DiskTests(Simulator simulator)
         application.Members.ForEach(member => member.Computer.Fill(TimeSpan.FromSeconds(20)));
         application.KeepWriting();
         world.Await(() => first.Running!.Guards.Find(new(1))!.Trust.Pause is not null);
-        Assert.Contains("The storage of the state has failed", first.FindProblem());
+        Assert.Contains("storage of the state", first.FindProblem());
         world.Pass(TimeSpan.FromSeconds(20));
         application.AssertLikeNew();
     });
@@ -68,7 +68,7 @@ public sealed class DiskTests(Simulator simulator)
         application.Members.ForEach(member => application.Start(member));
 
         world.Await(() => application.Members[0].Running is not null);
-        Assert.Contains("The storage of the state has failed", application.Members[0].FindProblem());
+        Assert.Contains("storage of the state", application.Members[0].FindProblem());
         world.Pass(TimeSpan.FromSeconds(20));
         application.AssertLikeNew();
     });

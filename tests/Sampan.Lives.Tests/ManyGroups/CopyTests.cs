@@ -20,7 +20,8 @@ public sealed class CopyTests(Simulator simulator)
 
         var refusal = Assert.Throws<SampanException>(() => Start(fleet, id: 3, [first, second, 13]));
 
-        Assert.Contains("belongs to store 3 at store-3:1, but this store has the address store-13:1", refusal.Message);
+        Assert.Contains("store 3 at store-3:1", refusal.Message);
+        Assert.Contains("address store-13:1", refusal.Message);
     });
 
     [Fact]

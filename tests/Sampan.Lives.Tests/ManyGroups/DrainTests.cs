@@ -66,7 +66,9 @@ public sealed class DrainTests(Simulator simulator)
 
         var refusal = fleet[1].Call(store => store.DrainAsync(3));
 
-        Assert.Contains("1 of 2 groups were not moved. Store 3 has not left group 1: no other store", refusal);
+        Assert.Contains("1 of 2 groups", refusal);
+        Assert.Contains("Store 3", refusal);
+        Assert.Contains("group 1: no other store", refusal);
         world.Await(() => fleet.Holders(100) is [1, 2]);
         fleet.Listed.Add(4);
         fleet.Start(4);

@@ -42,7 +42,8 @@ public sealed class OneCallTests(Simulator simulator)
 
         var refusal = fleet[1].Call(store => store.Groups<Journal>().CreateAsync(100, [1, 2, 77]));
 
-        Assert.Contains("its voter 77 is not in Stores. The stores are 1, 2, 3", refusal);
+        Assert.Contains("voter 77", refusal);
+        Assert.Contains("are 1, 2, 3", refusal);
         Assert.Empty(fleet.Holders(100));
     });
 

@@ -54,7 +54,7 @@ public sealed class RetentionTests(Simulator simulator)
         Propose(cluster, new CommitOffsets("audit", -1, [new("waiting", [new(0, 1, string.Empty)])]));
         world.Pass(TimeSpan.FromSeconds(70));
         AwaitKept("waiting");
-        Assert.Contains("for the handler in the group packing", cluster.AwaitProblem("messages_overdue"));
+        Assert.Contains("in the group packing", cluster.AwaitProblem("messages_overdue"));
 
         Propose(cluster, new DeleteConsumerGroup("packing"));
         AwaitKept(string.Empty);

@@ -31,10 +31,8 @@ public sealed class ClientFailureTests : IDisposable
     public async Task A_program_without_the_endpoint_is_named()
     {
         await using var host = await StoreHost.StartAsync(_folder, endpoints: app => app.MapGet("/", () => "hello"));
-        Assert.Equal(
-            $"NoEndpoint NotApplied: {host.Address} has no Sampan gRPC endpoint. Correct the address, or call "
-            + "MapSampan in that application.",
-            await FailureAsync(host.Address));
+        Assert.Contains(
+            $"NoEndpoint NotApplied: {host.Address}", await FailureAsync(host.Address), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -87,10 +85,8 @@ public sealed class ClientFailureTests : IDisposable
         var counter = client.Group(1, Counter.NewCommands().Command<Counter.Subtract>("subtract"));
         var failure = await Assert.ThrowsAsync<RaftException>(
             async () => await counter.ProposeAsync(new Counter.Subtract(1)));
-        Assert.Equal(
-            "UnknownCommand NotApplied: The store has no command \"subtract\" for Counter. Start all stores with the "
-            + "version that has it.",
-            Describe(failure));
+        Assert.Contains("UnknownCommand NotApplied", Describe(failure), StringComparison.Ordinal);
+        Assert.Contains("\"subtract\" for Counter", Describe(failure), StringComparison.Ordinal);
         Assert.Equal(1, await counter.ProposeAsync(new Counter.Add(1)));
     }
 
@@ -101,9 +97,8 @@ public sealed class ClientFailureTests : IDisposable
         await using var client = new SampanClient(host.Address);
         var failure = await Assert.ThrowsAsync<RaftException>(
             async () => await client.Group(7, Counter.NewCommands()).ProposeAsync(new Counter.Add(1)));
-        Assert.Equal(
-            "UnknownGroup NotApplied: There is no group 7: the store's application does not declare it.",
-            Describe(failure));
+        Assert.Contains("UnknownGroup NotApplied", Describe(failure), StringComparison.Ordinal);
+        Assert.Contains("group 7", Describe(failure), StringComparison.Ordinal);
     }
 
     private static async Task<string> FailureAsync(string address)

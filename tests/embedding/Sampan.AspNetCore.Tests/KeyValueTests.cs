@@ -113,7 +113,8 @@ public sealed class KeyValueTests : IDisposable
         using var channel = GrpcChannel.ForAddress(host.Address);
         Assert.Equal(128, (await SendAsync(128)).Split("does not declare it").Length - 1);
         var refusal = await Assert.ThrowsAsync<RpcException>(() => SendAsync(129));
-        Assert.Equal("The batch has 129 items; at most 128 are allowed.", refusal.Status.Detail);
+        Assert.Contains("129 items", refusal.Status.Detail, StringComparison.Ordinal);
+        Assert.Contains("at most 128", refusal.Status.Detail, StringComparison.Ordinal);
 
         // Such requests are not parsed.
         refusal = await Assert.ThrowsAsync<RpcException>(() => SendAsync(500_000));

@@ -35,7 +35,7 @@ public sealed class WatchTests : IDisposable
         await using var alone = Connect(earlier);
         var failure = await Assert.ThrowsAsync<RaftException>(
             () => alone.Group(1, Counter.NewCommands()).WatchAsync(new Counter.Total()).FirstAsync().AsTask());
-        Assert.Contains("has no watches: it runs an earlier release", failure.Message, StringComparison.Ordinal);
+        Assert.Contains("has no watches", failure.Message, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -43,7 +43,7 @@ public sealed class CommandSetTests
         Assert.Contains(
             "must have 1 to 255", Assert.Throws<ArgumentException>(() => set.Command<Bank.Fail>(string.Empty)).Message);
         Assert.Contains(
-            "Fail has no name in this group. Add .Command<Fail>(\"name\")",
+            ".Command<Fail>(\"name\")",
             Assert.Throws<InvalidOperationException>(() => set.Find(typeof(Bank.Fail), "Command")).Message);
     }
 

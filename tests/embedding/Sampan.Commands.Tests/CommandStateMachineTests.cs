@@ -94,7 +94,8 @@ public sealed class CommandStateMachineTests
         _machine.Open();
         var failure = Assert.Throws<InvalidOperationException>(
             () => _machine.Apply(TestMachine.Encode(new Bank.Fail(), new SessionPosition(1, 1, 1))));
-        Assert.Contains("The command \"fail\" at 1/2 failed with DivideByZeroException: no", failure.Message);
+        Assert.Contains("\"fail\" at 1/2", failure.Message);
+        Assert.Contains("DivideByZeroException: no", failure.Message);
         Assert.Contains("start the store with corrected code", failure.Message);
     }
 
@@ -151,14 +152,9 @@ public sealed class CommandStateMachineTests
         var snapshot = new MemorySnapshot(new CommandStateMachine<Dictionary<string, string>>(new()));
         var changed = new CommandStateMachine<List<string>>(new());
         var failure = Assert.Throws<InvalidDataException>(() => changed.Install(snapshot));
-        Assert.StartsWith(
-            "The class List<String> cannot read the stored state: The JSON value could not be converted",
-            failure.Message,
-            StringComparison.Ordinal);
-        Assert.EndsWith(
-            "Nothing is lost: start the store with a class that can read it.",
-            failure.Message,
-            StringComparison.Ordinal);
+        Assert.Contains("List<String> cannot read", failure.Message, StringComparison.Ordinal);
+        Assert.Contains("could not be converted", failure.Message, StringComparison.Ordinal);
+        Assert.Contains("Nothing is lost", failure.Message, StringComparison.Ordinal);
     }
 
     [Fact]

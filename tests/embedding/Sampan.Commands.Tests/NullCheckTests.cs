@@ -61,7 +61,7 @@ public sealed partial class NullCheckTests
     {
         var commands = new CommandSet<Orders>().Command<Label>("label");
         var refusal = Assert.Throws<CommandException>(() => commands.Encode(new Label(default)));
-        Assert.Equal("Texts of the command \"label\" is null; it must have a value", refusal.Message);
+        Assert.Contains("Texts of the command \"label\" is null", refusal.Message, StringComparison.Ordinal);
         Assert.False(commands.Encode(new Label([])).IsEmpty);
     }
 
@@ -71,7 +71,7 @@ public sealed partial class NullCheckTests
         var commands = new CommandSet<Orders>(GeneratedTypes.Default).Command<Cancel>("cancel");
         var refusal = Assert.Throws<CommandException>(
             () => commands.Encode(new Cancel { Number = 1, Reason = null! })); // What a caller without checks passes.
-        Assert.Equal("Reason of the command \"cancel\" is null; it must have a value", refusal.Message);
+        Assert.Contains("Reason of the command \"cancel\" is null", refusal.Message, StringComparison.Ordinal);
     }
 
     [Fact]

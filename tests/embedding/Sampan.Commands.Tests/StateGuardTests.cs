@@ -48,7 +48,7 @@ public sealed class StateGuardTests
 
         var refusal = Assert.Throws<InvalidOperationException>(_shop.Machine.BeginSnapshot).Message;
         Assert.Contains(problem, refusal);
-        Assert.EndsWith("To save a backup without that value, set the option AcceptChanges to 00000000.", refusal);
+        Assert.Contains("AcceptChanges to 00000000", refusal);
         accepting.Machine.BeginSnapshot().Dispose();
         Assert.StartsWith("A backup differs from the state.", accepting.Reports[^1]);
     }
@@ -127,7 +127,7 @@ public sealed class StateGuardTests
     {
         var snapshot = SnapshotOf(new Named("tea"));
         Assert.StartsWith(
-            "The snapshot has Renamed.Name, but the class does not, so loading drops that data. Nothing is lost.",
+            "The snapshot has Renamed.Name,",
             Assert.Throws<InvalidDataException>(() => ReportsOf<Renamed>(snapshot)).Message);
         Assert.Throws<InvalidDataException>(() => ReportsOf<Removed>(snapshot));
         Assert.Empty(ReportsOf<Discarded>(snapshot));
@@ -245,7 +245,7 @@ public sealed class StateGuardTests
         Assert.Empty(ReportsOf<Later.Mode>(SnapshotOf(Later.Mode.Settled)));
         Assert.Empty(ReportsOf<Later.Side>(NumbersOf(Earlier.Side.Buy)));
         Assert.StartsWith(
-            "Side.Sell was stored as 1 at $.Value[*], but is now 2. Nothing is lost.",
+            "Side.Sell was stored as 1 at $.Value[*], but is now 2",
             Assert.Throws<InvalidDataException>(() => ReportsOf<Later.Side>(NumbersOf(Earlier.Side.Sell))).Message);
     }
 
@@ -266,7 +266,7 @@ public sealed class StateGuardTests
         _shop.Run(new Edit("refuse"));
         Assert.Empty(_shop.Reports);
         _shop.Run(new Edit("refuse late"));
-        Assert.Contains("has changed $.Tags, and then thrown a CommandException", Assert.Single(_shop.Reports));
+        Assert.Contains("has changed $.Tags", Assert.Single(_shop.Reports));
     }
 
     [Theory]

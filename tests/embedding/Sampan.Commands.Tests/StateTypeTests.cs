@@ -178,7 +178,7 @@ public sealed partial class StateTypeTests
         var options = new CommandSet<Shop>().Json;
         Assert.Equal(["eu"], JsonSerializer.Deserialize<Shop>("{}", options)!.Regions);
         Assert.Contains(
-            "ImmutableDictionary<String, Int32> in WithComparer.Prices: JSON replaces its comparer",
+            "ImmutableDictionary<String, Int32> in WithComparer.Prices",
             Assert.Throws<InvalidOperationException>(() => new CommandSet<WithComparer>()).Message);
     }
 

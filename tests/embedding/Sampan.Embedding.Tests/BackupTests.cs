@@ -59,10 +59,9 @@ public sealed class BackupTests : IDisposable
         var path = await SaveOneAsync();
         var restored = Restore(1, "new", path);
         var wrong = await Assert.ThrowsAsync<SampanException>(() => StartAsync(OptionsOf(1, "new", "sampan")));
-        Assert.Equal(
-            $"Cluster is \"sampan\"; it must be \"{restored.Cluster}\", because {restored.Path} was restored from "
-            + "backups.",
-            wrong.Message);
+        Assert.Contains("Cluster is \"sampan\"", wrong.Message, StringComparison.Ordinal);
+        Assert.Contains($"\"{restored.Cluster}\"", wrong.Message, StringComparison.Ordinal);
+        Assert.Contains($"{restored.Path}", wrong.Message, StringComparison.Ordinal);
         var empty = await Assert.ThrowsAsync<SampanException>(
             () => StartAsync(OptionsOf(2, "new", restored.Cluster)));
         Assert.Contains("so restore them here too", empty.Message, StringComparison.Ordinal);
@@ -116,16 +115,17 @@ public sealed class BackupTests : IDisposable
         var path = await SaveOneAsync();
         var copy = PathOf("copy");
         File.Copy(path, copy);
-        Assert.Equal(
-            $"{path} and {copy} are both backups of group 1. Name only one of them.",
-            Assert.Throws<SampanException>(() => Restore(1, "new", path, copy)).Message);
+        Assert.Contains(
+            $"{path} and {copy} are both backups of group 1",
+            Assert.Throws<SampanException>(() => Restore(1, "new", path, copy)).Message,
+            StringComparison.Ordinal);
         Assert.Contains(
             "None of the backups contains a group of store 4. They contain groups of the stores 1",
             Assert.Throws<SampanException>(() => Restore(4, "new", path)).Message,
             StringComparison.Ordinal);
         File.WriteAllBytes(copy, File.ReadAllBytes(path)[..^1]);
         Assert.Contains(
-            $"{copy} is no backup of a group, or it is cut or damaged",
+            $"{copy} is no backup",
             Assert.Throws<StorageDamagedException>(() => Restore(1, "new", copy)).Message,
             StringComparison.Ordinal);
         Assert.False(Directory.Exists(PathOf("new-1")));

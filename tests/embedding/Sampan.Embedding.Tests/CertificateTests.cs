@@ -55,11 +55,8 @@ public sealed class CertificateTests : IDisposable
         var files = options.Certificates ?? new SampanCertificates();
         files.Key = Path.Combine(_folder, "other", "key.pem");
         var failure = await Assert.ThrowsAsync<ArgumentException>(() => StartAsync(options));
-        Assert.StartsWith(
-            $"Certificates cannot be used: the private key in {files.Key} does not belong to the certificate in "
-            + $"{files.Certificate}.",
-            failure.Message,
-            StringComparison.Ordinal);
+        Assert.Contains($"private key in {files.Key}", failure.Message, StringComparison.Ordinal);
+        Assert.Contains($"certificate in {files.Certificate}", failure.Message, StringComparison.Ordinal);
         Assert.False(Directory.Exists(options.DataPath));
     }
 

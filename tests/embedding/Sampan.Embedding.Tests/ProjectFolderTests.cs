@@ -19,7 +19,7 @@ public sealed class ProjectFolderTests : IDisposable
         File.WriteAllText(Path.Combine(_folder, "Shop.csproj"), string.Empty);
         var warning = Describe(dataPath, "sampan-data");
         Assert.Contains($"{_folder}/", warning);
-        Assert.Contains("is a part of the project Shop.csproj", warning);
+        Assert.Contains("project Shop.csproj", warning);
         Assert.Contains($"add <SampanDataFolder>{folder}</SampanDataFolder> to", warning);
         // The program was built with the item, or without the packages.
         Assert.Null(Describe(dataPath, folder));

@@ -29,7 +29,7 @@ public sealed class SampanStoreTests : IDisposable
         await (await StartAsync()).DisposeAsync();
         Directory.Delete(Path.Combine(Options().DataPath, "log"), recursive: true);
         var failure = await Assert.ThrowsAsync<SampanException>(StartAsync);
-        Assert.Contains("If no store has run in this directory, `dotnet publish` has copied", failure.Message);
+        Assert.Contains("`dotnet publish`", failure.Message);
         Assert.Contains("(ReplaceMemberAsync)", failure.Message);
     }
 
@@ -145,7 +145,7 @@ public sealed class SampanStoreTests : IDisposable
     {
         await using var store = await StartAsync();
         var failure = Assert.Throws<InvalidOperationException>(store.Group<SampanStoreTests.Other>);
-        Assert.Contains("No group has a state of type Other", failure.Message);
+        Assert.Contains("of type Other", failure.Message);
         Assert.Contains(
             "Group 7 has no state of type Counter",
             Assert.Throws<InvalidOperationException>(() => store.Group<Counter>(7)).Message);

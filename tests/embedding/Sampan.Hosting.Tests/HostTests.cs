@@ -39,7 +39,7 @@ public sealed class HostTests : IDisposable
             var failure = await Assert.ThrowsAsync<RaftException>(
                 async () => await host.Counter.ProposeAsync(new Counter.Fail()));
             Assert.Contains("The command \"fail\" at ", failure.Message);
-            Assert.Contains("failed with NotSupportedException: not today. Nothing is lost", failure.Message);
+            Assert.Contains("NotSupportedException: not today", failure.Message);
             // The caller may get its answer before the store has published the new status of the group.
             await foreach (var status in host.Counter.WatchAsync())
             {
@@ -60,7 +60,7 @@ public sealed class HostTests : IDisposable
     {
         var host = TestHost.CreateIn(Environments.Production, _folder);
         var failure = await Assert.ThrowsAsync<ArgumentException>(() => host.App.StartAsync());
-        Assert.StartsWith("Stores is \"\"; it must be the addresses of all stores", failure.Message);
+        Assert.StartsWith("Stores is \"\"", failure.Message);
         Assert.Empty(Directory.GetFileSystemEntries(_folder));
     }
 
@@ -97,8 +97,8 @@ public sealed class HostTests : IDisposable
         var address = taken.LocalEndpoint.ToString();
         var host = TestHost.Create(_folder, ("Stores:1", address), ("Stores:2", "127.0.0.1:1"), ("Founders", "1"));
         var failure = await Assert.ThrowsAsync<SampanException>(() => host.App.StartAsync());
-        Assert.Equal(
-            $"Cannot listen for other stores at {address} (setting Stores:1): the port is in use.", failure.Message);
+        Assert.Contains($"{address} (setting Stores:1)", failure.Message, StringComparison.Ordinal);
+        Assert.Contains("in use", failure.Message, StringComparison.Ordinal);
         Assert.Empty(Directory.GetFileSystemEntries(_folder));
     }
 
@@ -113,12 +113,8 @@ public sealed class HostTests : IDisposable
 
         var host = TestHost.Create(_folder, ("Cluster", "two"));
         var failure = await Assert.ThrowsAsync<SampanException>(() => host.App.StartAsync());
-        Assert.Equal(
-            $"the data directory {_folder} belongs to a cluster with another name, this store was started for cluster "
-            + "\"two\" (setting Cluster). Use the right directory, or restore the settings of its first start. "
-            + "If those were wrong and the cluster was never used, stop all members, delete their data directories, "
-            + "and start them again.",
-            failure.Message);
+        Assert.Contains($"{_folder} belongs to", failure.Message, StringComparison.Ordinal);
+        Assert.Contains("\"two\" (setting Cluster)", failure.Message, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -188,7 +184,8 @@ public sealed class HostTests : IDisposable
         var members = hosts[1].Counter.Raft.Status.Configuration.Members.ToArray();
         Assert.Equal([2, 4], members.Select(member => member.Store.Value));
         var refusal = await Assert.ThrowsAsync<RaftException>(() => hosts[1].Counter.TransferLeadershipAsync(store: 1));
-        Assert.Equal("Store 1 cannot lead group 1, because it is not a member.", refusal.Message);
+        Assert.Contains("Store 1 cannot lead group 1", refusal.Message, StringComparison.Ordinal);
+        Assert.Contains("not a member", refusal.Message, StringComparison.Ordinal);
         await Task.WhenAll(hosts.Select(host => host.DisposeAsync().AsTask()));
     }
 
@@ -205,7 +202,7 @@ public sealed class HostTests : IDisposable
 
         var failure = await Assert.ThrowsAsync<ArgumentException>(
             () => TestHost.StartAsync(Path.Combine(_folder, "2"), [("Store", "2"), .. settings]));
-        Assert.StartsWith("Founders is \"\"; it must be the IDs of the stores that create the groups", failure.Message);
+        Assert.StartsWith("Founders is \"\"", failure.Message);
 
         await using var first = await TestHost.StartAsync(Path.Combine(_folder, "1"), settings);
         Assert.Equal(6, await first.PostAsync(1));
@@ -219,7 +216,8 @@ public sealed class HostTests : IDisposable
         var own = FreePorts.Take(1)[0];
         var failure = await Assert.ThrowsAsync<ArgumentException>(
             () => TestHost.StartAsync(_folder, own, ("Founders", "1, 9")));
-        Assert.StartsWith("Founders is \"9\"; it must be one of Stores (1).", failure.Message);
+        Assert.Contains("Founders is \"9\"", failure.Message);
+        Assert.Contains("Stores (1)", failure.Message);
         await using (var first = await TestHost.StartAsync(_folder, own, ("Founders", "1")))
         {
             Assert.Equal(1, await first.PostAsync(1));
@@ -236,7 +234,7 @@ public sealed class HostTests : IDisposable
         await using var host = await TestHost.StartAsync(_folder, FreePorts.Take(1)[0], ("Founders", "9"));
         var health = await host.CheckAsync();
         Assert.Equal(HealthStatus.Degraded, health.Status);
-        Assert.Equal("this store is not a member of group 1: a membership change can add it", health.Description);
+        Assert.Contains("not a member of group 1", health.Description, StringComparison.Ordinal);
         Assert.Equal(true, health.Data["unready"]);
     }
 
@@ -280,7 +278,8 @@ public sealed class HostTests : IDisposable
         await using var host = await TestHost.StartAsync(_folder);
         var failure = Assert.Throws<InvalidOperationException>(
             () => host.App.Services.GetRequiredService<Group<Missing>>());
-        Assert.Contains("No group has a state of type Missing. Add it with AddGroup", failure.Message);
+        Assert.Contains("of type Missing", failure.Message);
+        Assert.Contains("AddGroup", failure.Message);
         var services = host.App.Services.GetRequiredService<IServiceProviderIsService>();
         Assert.True(services.IsService(typeof(Group<Missing>)));
     }

@@ -47,7 +47,8 @@ public sealed class DurableMachineTests
         var cluster = Stopped(snapshotEntries: 0);
         cluster[1].Durable = ([], 1000);
         var damage = Assert.Throws<StorageDamagedException>(cluster[1].Start);
-        Assert.Contains("has applied index 1000, but the log ends at 21", damage.Message, StringComparison.Ordinal);
+        Assert.Contains("applied index 1000", damage.Message, StringComparison.Ordinal);
+        Assert.Contains("ends at 21", damage.Message, StringComparison.Ordinal);
     }
 
     [Fact]

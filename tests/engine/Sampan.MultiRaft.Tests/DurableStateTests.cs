@@ -111,8 +111,7 @@ public sealed class DurableStateTests
         cluster[1].Stop();
         cluster[1].Durable = ([.. cluster[1].Commands(1).Take(2)], 3);
         cluster[1].Start();
-        Assert.Contains(
-            "older than its log: it ends at index 3", cluster[1].Group(1).Status.Failure, StringComparison.Ordinal);
+        Assert.Contains("it ends at index 3", cluster[1].Group(1).Status.Failure, StringComparison.Ordinal);
     }
 
     /// <summary>

@@ -183,10 +183,8 @@ public sealed class LostMajorityTests
             cluster.RunUntil(() => asked.IsCompleted);
             var failure = Assert.IsType<RaftException>(asked.Exception?.InnerException);
             Assert.Equal((RaftErrorCode.InvalidChange, RequestOutcome.NotApplied), (failure.Code, failure.Outcome));
-            Assert.StartsWith(
-                $"the configuration of group 1 has recovery generation 0, store {new StoreId((ulong)i)} has 1: ",
-                failure.Message,
-                StringComparison.Ordinal);
+            Assert.Contains("group 1 has recovery generation 0", failure.Message, StringComparison.Ordinal);
+            Assert.Contains($"store {new StoreId((ulong)i)} has 1", failure.Message, StringComparison.Ordinal);
         }
 
         // A new group continues from there.

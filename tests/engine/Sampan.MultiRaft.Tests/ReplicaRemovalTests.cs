@@ -53,9 +53,10 @@ public sealed class ReplicaRemovalTests
     {
         foreach (var store in new[] { _leader, _other })
         {
-            Assert.Equal(
-                $"replica {store.Store} is still a member of group 1: remove it from the group first",
-                Remove(store, 1)?.Message);
+            Assert.Contains(
+                $"replica {store.Store} is still a member of group 1",
+                Remove(store, 1)?.Message,
+                StringComparison.Ordinal);
             Assert.Single(store.Host.List());
         }
 

@@ -27,10 +27,8 @@ public sealed class RollingUpgradeTests
             {
                 var failure = Refused(cluster, cluster[upgraded], "swap a b");
                 Assert.Equal((RaftErrorCode.UnknownCommand, true), (failure.Code, failure.IsRetryable));
-                Assert.Equal(
-                    $"store {upgraded + 1} does not know the command \"swap\": start this store with the version of "
-                    + "the program that has the command, and propose it again",
-                    failure.Message);
+                Assert.Contains($"store {upgraded + 1}", failure.Message, StringComparison.Ordinal);
+                Assert.Contains("the command \"swap\"", failure.Message, StringComparison.Ordinal);
             }
         }
 

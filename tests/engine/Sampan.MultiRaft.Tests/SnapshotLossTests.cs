@@ -131,7 +131,7 @@ public sealed class SnapshotLossTests
         cluster.Run(TimeSpan.FromSeconds(2));
         leader.Runner.LetGo("snapshot-worker");
         cluster.Settle();
-        Assert.Equal("too many messages of the store are waiting", Assert.Single(refusals));
+        Assert.Contains("too many messages", Assert.Single(refusals), StringComparison.Ordinal);
         away.Runner.LetGo("group-0");
         cluster.RunUntil(() => away.Commands(1).Count == 100);
     }

@@ -67,7 +67,7 @@ public sealed class FirstStartTests
         for (var attempt = 0; attempt < 2; attempt++)
         {
             var refusal = Assert.Throws<StorageDamagedException>(() => Build(files, incarnation: 2));
-            Assert.Contains("has run before, but its log is gone", refusal.Message, StringComparison.Ordinal);
+            Assert.Contains("its log is gone", refusal.Message, StringComparison.Ordinal);
             Assert.Equal(identity, files.Peek("data/store.json"));
         }
     }

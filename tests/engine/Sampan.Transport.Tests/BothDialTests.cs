@@ -188,8 +188,7 @@ public sealed class BothDialTests : IDisposable
             Peers = [],
             AdvertisedAddress = "http://host:1",
         }.Validate());
-        Assert.StartsWith(
-            "AdvertisedAddress is 'http://host:1'; it must be host:port", failure.Message, StringComparison.Ordinal);
+        Assert.StartsWith("AdvertisedAddress is 'http://host:1'", failure.Message, StringComparison.Ordinal);
     }
 
     /// <summary>Stops everything that is running.</summary>

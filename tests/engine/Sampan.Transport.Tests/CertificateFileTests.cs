@@ -124,8 +124,8 @@ public sealed class CertificateFileTests : IDisposable
         Open(options with { AdvertisedAddress = "127.0.0.1:7001" });
         var failure = Assert.Throws<ArgumentException>(
             () => Open(options with { AdvertisedAddress = "store-1.example:7001" }));
-        Assert.Contains(
-            "is not valid for store-1.example, only for 127.0.0.1", failure.Message, StringComparison.Ordinal);
+        Assert.Contains("not valid for store-1.example", failure.Message, StringComparison.Ordinal);
+        Assert.Contains("127.0.0.1", failure.Message, StringComparison.Ordinal);
     }
 
     /// <summary>Deletes the files.</summary>

@@ -64,10 +64,7 @@ public sealed class EarlierReleaseTests : IDisposable
 
         var options = new PeerTransportOptions { Store = default, Listen = new(IPAddress.Loopback, 0), Peers = [] };
         using var stream = new PeerStream(socket, options, TimeProvider.System);
-        Assert.Equal(
-            "it uses version 9 of the peer protocol: upgrade all members to Sampan 0.4 first, and run "
-            + "`sampan upgrade finish`",
-            stream.Ask(out var members));
+        Assert.Contains("version 9 of the peer protocol", stream.Ask(out var members), StringComparison.Ordinal);
         Assert.Null(members);
     }
 

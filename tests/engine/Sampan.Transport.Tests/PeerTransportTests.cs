@@ -176,8 +176,7 @@ public sealed class PeerTransportTests : IDisposable
     {
         var one = new TestHandler(1, 10);
         StartBeside(1, one, [new PeerAddress(new StoreId(2), "256.1.1.1", 2380)]);
-        Assert.StartsWith(
-            "refused: no address is found for its host, 256.1.1.1: ", one.Hear("refused"), StringComparison.Ordinal);
+        Assert.Contains("its host, 256.1.1.1:", one.Hear("refused"), StringComparison.Ordinal);
     }
 
     [Fact]

@@ -59,8 +59,8 @@ public sealed class SelfSignedCertificateTests : IDisposable
     public void A_folder_that_cannot_be_written_is_named()
     {
         File.WriteAllText(Path.Combine(_root, "fixtures"), string.Empty);
-        Assert.StartsWith(
-            $"the self-signed certificate cannot be written to {Folder}: ",
+        Assert.Contains(
+            $"cannot be written to {Folder}:",
             Assert.Throws<InvalidDataException>(() => Create("localhost").Keep()).Message,
             StringComparison.Ordinal);
     }

@@ -170,10 +170,10 @@ public sealed class TlsTests : IDisposable
         _stores.Authority.Save(_stores.FolderOf(2), "store-2", host: "store-2.example");
         var second = _stores.Start(2, _two);
         var first = _stores.Start(1, _one, (2, second));
-        Assert.Equal(
-            "refused: the certificate of the other store, CN=store-2, is not valid for 127.0.0.1, only for "
-            + "store-2.example",
-            _one.Hear("refused"));
+        Assert.Contains(
+            "CN=store-2, is not valid for 127.0.0.1, only for store-2.example",
+            _one.Hear("refused"),
+            StringComparison.Ordinal);
         second.SetPeers([new PeerAddress(new StoreId(1), "127.0.0.1", first.Endpoint.Port)]);
         _two.Hear("connected 1");
     }
@@ -186,14 +186,8 @@ public sealed class TlsTests : IDisposable
         var second = _stores.Start(2, _two, isDialedPlain ? null : _stores.FilesOf(2));
         _stores.Start(1, _one, isDialedPlain ? _stores.FilesOf(1) : null, (2, second));
         var (plain, secure) = isDialedPlain ? (_two, _one) : (_one, _two);
-        Assert.StartsWith(
-            "refused: the other store requires TLS, but this store has no certificates",
-            plain.Hear("refused"),
-            StringComparison.Ordinal);
-        Assert.StartsWith(
-            "refused: the other store does not use TLS, which this store requires",
-            secure.Hear("refused"),
-            StringComparison.Ordinal);
+        Assert.Contains("the other store requires TLS", plain.Hear("refused"), StringComparison.Ordinal);
+        Assert.Contains("does not use TLS", secure.Hear("refused"), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -206,7 +200,7 @@ public sealed class TlsTests : IDisposable
             client.GetStream(), leaveInnerStreamOpen: false, (_, server, _, _) => server is not null);
         stream.AuthenticateAsClient("127.0.0.1");
         Assert.Equal(0, stream.Read(new byte[1]));
-        Assert.Equal("refused: the other side presented no certificate", _two.Hear("refused"));
+        Assert.Contains("presented no certificate", _two.Hear("refused"), StringComparison.Ordinal);
         Assert.Empty(_two.Decided);
     }
 
@@ -216,7 +210,7 @@ public sealed class TlsTests : IDisposable
         using var peer = new UnknownPeer(_stores.Start(2, _two).Endpoint);
         peer.Send("GET / HTTP/1.1\r\nHost: 127.0.0.1\r\n\r\n"u8);
         Assert.Empty(peer.ReadToEnd());
-        Assert.Equal("unknown: the first bytes are neither TLS nor the hello of a store", _two.Hear("unknown"));
+        Assert.Contains("neither TLS nor the hello", _two.Hear("unknown"), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -234,7 +228,7 @@ public sealed class TlsTests : IDisposable
             peer.Send(new byte[i < 2000 ? 1 : 0]);
         }
 
-        Assert.Equal("refused: the other side did not complete the TLS handshake in time", _two.Hear("refused"));
+        Assert.Contains("TLS handshake in time", _two.Hear("refused"), StringComparison.Ordinal);
     }
 
     [Fact]

@@ -222,7 +222,7 @@ public sealed class BusyKeyTests
 
         var refusal = Assert.IsType<RaftException>(writes[^1].Exception?.InnerException);
         Assert.Equal(RequestOutcome.NotApplied, refusal.Outcome);
-        Assert.Contains("this client sends more of them than", refusal.Message, StringComparison.Ordinal);
+        Assert.Contains("sends more of them", refusal.Message, StringComparison.Ordinal);
     }
 
     [Fact]

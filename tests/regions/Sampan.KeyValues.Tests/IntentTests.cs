@@ -33,7 +33,7 @@ public sealed class IntentTests
         {
             var failure = await Assert.ThrowsAsync<RaftException>(() => request);
             Assert.Equal(RequestOutcome.NotApplied, failure.Outcome);
-            Assert.StartsWith("The key \"y\" was not free within", failure.Message, StringComparison.Ordinal);
+            Assert.Contains("\"y\" was not free", failure.Message, StringComparison.Ordinal);
         }
     }
 

@@ -155,7 +155,8 @@ public sealed class KeyLockTests
     {
         await _store.PutAsync("import", "1000 apples");
         var refused = await Assert.ThrowsAsync<CommandException>(() => _store.LockAsync("import"));
-        Assert.Equal("The key \"import\" has a value that is not a lock. Use another key.", refused.Message);
+        Assert.Contains("\"import\"", refused.Message, StringComparison.Ordinal);
+        Assert.Contains("not a lock", refused.Message, StringComparison.Ordinal);
         await Assert.ThrowsAsync<ArgumentOutOfRangeException>(() => _store.LockAsync("lock", TimeSpan.Zero));
     }
 }

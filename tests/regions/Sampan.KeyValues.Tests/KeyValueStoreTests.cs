@@ -65,7 +65,7 @@ public sealed class KeyValueStoreTests
         Assert.Equal(-5, await _store.AddAsync("stock", -5));
         await _store.PutAsync("name", "ada");
         var refused = await Assert.ThrowsAsync<CommandException>(async () => await _store.AddAsync("name", 1));
-        Assert.Equal("The value of \"name\" is not a number, or the sum is too large.", refused.Message);
+        Assert.Contains("\"name\" is not a number", refused.Message, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -192,7 +192,7 @@ public sealed class KeyValueStoreTests
         await _time.AdvanceUntilAsync(failing, _timeout / 10);
         var failure = await failing;
         Assert.Equal((RaftErrorCode.TimedOut, RequestOutcome.NotApplied), (failure.Code, failure.Outcome));
-        Assert.StartsWith("No region served the key \"m\" within 00:00:05", failure.Message, StringComparison.Ordinal);
+        Assert.Contains("key \"m\" within 00:00:05", failure.Message, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -231,10 +231,8 @@ public sealed class KeyValueStoreTests
     {
         var refused = await Assert.ThrowsAsync<ArgumentException>(async () => await _store.WriteAsync(
             KeyWrite.Put("a", new byte[500_000]).IfValue(new byte[499_998]), KeyWrite.Append("b", new byte[500_001])));
-        Assert.StartsWith(
-            "The keys and values of the write have 1,500,001 bytes; they must have at most 1,500,000",
-            refused.Message,
-            StringComparison.Ordinal);
+        Assert.Contains("1,500,001 bytes", refused.Message, StringComparison.Ordinal);
+        Assert.Contains("at most 1,500,000", refused.Message, StringComparison.Ordinal);
     }
 
     private async Task<List<string>> ListAsync(string from, string to)

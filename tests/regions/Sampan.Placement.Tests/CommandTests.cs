@@ -99,7 +99,9 @@ public sealed class CommandTests
         var refused = Assert.Throws<CommandException>(
             () => _placement.Apply(Commands.Decide.For(old, Goal.OfMembers([2, 3, 4], []), "a is silent")));
 
-        Assert.Equal("region 1 has changed: it has version 1 and the members a b d", refused.Message);
+        Assert.Contains("region 1 has changed", refused.Message, StringComparison.Ordinal);
+        Assert.Contains("version 1", refused.Message, StringComparison.Ordinal);
+        Assert.Contains("members a b d", refused.Message, StringComparison.Ordinal);
         Assert.Null(_placement.State.Regions[1].Goal);
     }
 

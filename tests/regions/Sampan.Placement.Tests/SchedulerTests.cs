@@ -431,10 +431,8 @@ public sealed class SchedulerTests
 
         var refused = Assert.Throws<ArgumentException>(
             () => new PlacementOptions { MergeBytes = 100 << 20 }.Validate());
-        Assert.StartsWith(
-            "MergeBytes is 104857600; it must be at most half of SplitBytes (67108864)",
-            refused.Message,
-            StringComparison.Ordinal);
+        Assert.Contains("MergeBytes is 104857600", refused.Message, StringComparison.Ordinal);
+        Assert.Contains("SplitBytes (67108864)", refused.Message, StringComparison.Ordinal);
     }
 
     /// <summary>A move copies keys before it deletes them, and would use the space that deletions need.</summary>

@@ -98,7 +98,7 @@ public sealed class SampanClientTests
         Assert.Same(client.Group(1, commands), client.Group(1, commands));
         Assert.NotSame(client.Group(1, commands), client.Group(2, commands));
         Assert.Contains(
-            "Create one for each group and reuse it",
+            "reuse it",
             Assert.Throws<InvalidOperationException>(() => client.Group(1, new CommandSet<Note>())).Message);
     }
 

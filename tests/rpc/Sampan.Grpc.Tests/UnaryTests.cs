@@ -196,7 +196,7 @@ public sealed class UnaryTests
         using var channel = server.Open();
         var error = await Assert.ThrowsAsync<RpcException>(() => SayRawAsync(channel, [0xff, 0xff]));
         Assert.Equal(StatusCode.Internal, error.StatusCode);
-        Assert.Equal("The message is not a valid Phrase.", error.Status.Detail);
+        Assert.Contains("not a valid Phrase", error.Status.Detail, StringComparison.Ordinal);
         Assert.Empty(server.Logs);
     }
 

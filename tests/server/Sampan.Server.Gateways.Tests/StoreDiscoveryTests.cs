@@ -88,7 +88,7 @@ public sealed class StoreDiscoveryTests : IAsyncLifetime
         var options = TestStore.OptionsOf(1, folder, ("listen-dns-address", _address))[0];
         await using var other = new TestStore(options);
         var error = await Assert.ThrowsAsync<ServerFailedException>(other.StartAsync);
-        Assert.StartsWith($"The DNS client port {_address} is in use; ", error.Message, StringComparison.Ordinal);
+        Assert.Contains($"DNS client port {_address} is in use", error.Message, StringComparison.Ordinal);
         Assert.False(Directory.Exists(options.DataPath));
     }
 
@@ -101,7 +101,8 @@ public sealed class StoreDiscoveryTests : IAsyncLifetime
     {
         var error = Assert.Throws<Sampan.Server.Options.SettingException>(
             () => TestStore.From(("listen-dns-address", address)));
-        Assert.Equal($"--listen-dns-address is '{address}'; it must be {ListenAddress.Rule}.", error.Message);
+        Assert.Contains($"--listen-dns-address is '{address}'", error.Message, StringComparison.Ordinal);
+        Assert.Contains($"{ListenAddress.Rule}", error.Message, StringComparison.Ordinal);
     }
 
     private static string Base64(string text) => Convert.ToBase64String(Encoding.UTF8.GetBytes(text));

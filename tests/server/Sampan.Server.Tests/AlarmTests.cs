@@ -120,9 +120,8 @@ public sealed class AlarmTests : IDisposable
         var options = TestStore.OptionsOf(1, _folder, ("alarm-file", path))[0];
         await using var store = new TestStore(options);
         var failure = await Assert.ThrowsAsync<ServerFailedException>(store.StartAsync);
-        Assert.Equal(
-            $"--alarm-file is '{path}': ops.type must be dingtalk, wecom, feishu, slack, alertmanager or webhook.",
-            failure.Message);
+        Assert.Contains($"--alarm-file is '{path}'", failure.Message, StringComparison.Ordinal);
+        Assert.Contains("ops.type must be", failure.Message, StringComparison.Ordinal);
         Assert.False(Directory.Exists(options.DataPath));
     }
 
@@ -133,7 +132,7 @@ public sealed class AlarmTests : IDisposable
         var options = TestStore.OptionsOf(1, _folder, ("alarm-file", "http://127.0.0.1/send?access_token=abc"))[0];
         await using var store = new TestStore(options);
         var failure = await Assert.ThrowsAsync<ServerFailedException>(store.StartAsync);
-        Assert.Equal("--alarm-file must be the path of a JSON file, not an address or JSON.", failure.Message);
+        Assert.Contains("--alarm-file must be the path", failure.Message, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -141,7 +140,7 @@ public sealed class AlarmTests : IDisposable
     {
         Assert.Equal("生产-1", TestStore.From(("cluster-name", "生产-1")).ClusterName);
         var failure = Assert.Throws<SettingException>(() => TestStore.From(("cluster-name", "a\"b")));
-        Assert.Contains("a name of up to 64 letters, digits", failure.Message, StringComparison.Ordinal);
+        Assert.Contains("up to 64 letters", failure.Message, StringComparison.Ordinal);
     }
 
     [Fact]

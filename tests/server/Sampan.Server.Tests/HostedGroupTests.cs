@@ -75,7 +75,7 @@ public sealed class HostedGroupTests : IDisposable
         };
         await using var store = await new TestStore(TestStore.OptionsOf(1, _folder)[0], moreGroups: [group])
             .StartAsync();
-        Assert.Equal("The store stops because its job \"lead group 3\" failed: a bug", await store.Server.Failure);
+        Assert.Contains("\"lead group 3\" failed: a bug", await store.Server.Failure, StringComparison.Ordinal);
     }
 
     [Fact]

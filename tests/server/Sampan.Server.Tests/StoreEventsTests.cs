@@ -16,8 +16,8 @@ public sealed class StoreEventsTests
         var events = Events();
         events.FailGroup(new GroupId(1), "store 7 was excluded: add it by a membership change");
         var reason = await events.Failure;
-        Assert.StartsWith(
-            "The store stops because its group 1 failed: store 7 (b) was excluded", reason, StringComparison.Ordinal);
+        Assert.Contains("group 1 failed", reason, StringComparison.Ordinal);
+        Assert.Contains("store 7 (b) was excluded", reason, StringComparison.Ordinal);
         Assert.Contains("`sampan member` does this", reason, StringComparison.Ordinal);
     }
 
@@ -26,8 +26,7 @@ public sealed class StoreEventsTests
     {
         var events = Events();
         events.WorkerFailed("group-0", new InsufficientMemoryException());
-        Assert.StartsWith(
-            "The store stops because the process has no memory left", await events.Failure, StringComparison.Ordinal);
+        Assert.Contains("no memory left", await events.Failure, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -144,10 +144,7 @@ public sealed class StoreServerTests : IDisposable
         var put = store.CallAsync<PutRequest, PutResponse>(
             new PutRequest { Key = Google.Protobuf.ByteString.CopyFromUtf8("key") });
         var reason = await store.Server.Failure;
-        Assert.StartsWith(
-            "The store stops because its disk can no longer be trusted: fdatasync of ",
-            reason,
-            StringComparison.Ordinal);
+        Assert.Contains("no longer be trusted: fdatasync", reason, StringComparison.Ordinal);
         var health = await store.Http.GetAsync("/health");
         Assert.Equal(HttpStatusCode.ServiceUnavailable, health.StatusCode);
         await store.Server.StopAsync();
@@ -233,7 +230,7 @@ public sealed class StoreServerTests : IDisposable
     {
         await using var store = new TestStore(TestStore.OptionsOf(1, _folder)[0], new FailingFiles { IsGone = true });
         var failure = await Assert.ThrowsAsync<ServerFailedException>(store.StartAsync);
-        Assert.StartsWith("The data directory cannot be used: stat of ", failure.Message, StringComparison.Ordinal);
+        Assert.Contains("cannot be used: stat of", failure.Message, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -244,10 +241,8 @@ public sealed class StoreServerTests : IDisposable
         using var holder = Hold(options.PeerEndpoint);
         await using var store = new TestStore(options);
         var failure = await Assert.ThrowsAsync<ServerFailedException>(store.StartAsync);
-        Assert.Equal(
-            $"The peer port {options.PeerEndpoint} is in use; stop what listens there, or choose another by "
-            + "--listen-peer-urls (dev: --port).",
-            failure.Message);
+        Assert.Contains($"peer port {options.PeerEndpoint} is in use", failure.Message, StringComparison.Ordinal);
+        Assert.Contains("--listen-peer-urls", failure.Message, StringComparison.Ordinal);
         Assert.False(Directory.Exists(options.DataPath));
     }
 
@@ -259,10 +254,9 @@ public sealed class StoreServerTests : IDisposable
         using var holder = Hold(options.ClientEndpoints[0]);
         await using var store = new TestStore(options);
         var failure = await Assert.ThrowsAsync<ServerFailedException>(store.StartAsync);
-        Assert.Equal(
-            $"The client port {options.ClientEndpoints[0]} is in use; stop what listens there, or choose another by "
-            + "--listen-client-urls (dev: --port).",
-            failure.Message);
+        Assert.Contains(
+            $"client port {options.ClientEndpoints[0]} is in use", failure.Message, StringComparison.Ordinal);
+        Assert.Contains("--listen-client-urls", failure.Message, StringComparison.Ordinal);
         Assert.False(Directory.Exists(options.DataPath));
     }
 

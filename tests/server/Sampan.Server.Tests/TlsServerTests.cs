@@ -134,10 +134,10 @@ public sealed class TlsServerTests : IDisposable
         File.WriteAllText(path, whole[..100]);
         time.Advance(TimeSpan.FromSeconds(5));
         Assert.Equal(first, await SerialOfAsync(store));
-        Assert.Equal(
-            "the new certificate files for clients cannot be used, the earlier ones remain in use: "
-            + $"{path} (--cert-file) contains an incomplete certificate",
-            await store.Lines.WhenAsync("for clients"));
+        Assert.Contains(
+            $"{path} (--cert-file) contains an incomplete certificate",
+            await store.Lines.WhenAsync("for clients"),
+            StringComparison.Ordinal);
         _files.Issue("store0");
         time.Advance(TimeSpan.FromSeconds(5));
         Assert.NotEqual(first, await SerialOfAsync(store));

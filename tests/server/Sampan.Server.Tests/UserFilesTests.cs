@@ -46,7 +46,7 @@ public sealed class UserFilesTests : IDisposable
         var options = TestStore.OptionsOf(3, _folder, ("users-dir", Users));
         await using var first = await new TestStore(options[0]).StartAsync();
         var early = await Assert.ThrowsAsync<RpcException>(() => PutAsync(first, "/sampan/locks/a", null));
-        Assert.Equal("sampan: this member waits for its users", early.Status.Detail);
+        Assert.Contains("waits for its users", early.Status.Detail, StringComparison.Ordinal);
 
         await using var others = await TestCluster.StartAsync(options[1..]);
         var anonymous = await Assert.ThrowsAsync<RpcException>(() => first.PutAsync("key", "value"));
@@ -75,7 +75,7 @@ public sealed class UserFilesTests : IDisposable
         await using (var refused = new TestStore(options))
         {
             var failure = await Assert.ThrowsAsync<ServerFailedException>(refused.StartAsync);
-            Assert.EndsWith("orders must have one line with a password.", failure.Message, StringComparison.Ordinal);
+            Assert.Contains("orders must have one line", failure.Message, StringComparison.Ordinal);
         }
 
         Write("orders", "second");

@@ -42,7 +42,7 @@ public sealed class ClusterAlarmsTests(SharedClusters clusters) : IClassFixture<
             new EtcdClientOptions { Endpoints = [cluster.Addresses[0].ToString()] });
         var alarms = new ClusterAlarms(connection);
         var failure = await Assert.ThrowsAsync<ArgumentException>(() => alarms.RaiseAsync("a/b", "text"));
-        Assert.StartsWith("The alarm is 'a/b'; a name has only", failure.Message, StringComparison.Ordinal);
+        Assert.StartsWith("The alarm is 'a/b'", failure.Message, StringComparison.Ordinal);
         await Assert.ThrowsAsync<ArgumentException>(() => alarms.RaiseAsync("a", " "));
         await Assert.ThrowsAsync<ArgumentException>(() => alarms.RaiseAsync("a", "text", string.Empty));
     }

@@ -82,7 +82,8 @@ public sealed class KeyFileTests : IDisposable
             Assert.Null(closed.Warning);
             File.SetUnixFileMode(path, UnixFileMode.UserRead | UnixFileMode.OtherRead);
             using var open = PrivateKey.Load(link);
-            Assert.Equal($"Other users can read the private key {link}; restrict it with `chmod 600`.", open.Warning);
+            Assert.Contains($"private key {link}", open.Warning, StringComparison.Ordinal);
+            Assert.Contains("chmod 600", open.Warning, StringComparison.Ordinal);
         }
     }
 

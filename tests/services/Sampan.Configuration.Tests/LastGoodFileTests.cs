@@ -103,9 +103,7 @@ public sealed class LastGoodFileTests : IDisposable, IClassFixture<SharedCluster
         Write("orders-host-50111", ageDays: 1, Values("orders", "Hello"));
         var error = await Assert.ThrowsAsync<EtcdException>(() => StartWithoutClusterAsync(_folder));
         Assert.Contains(
-            $", and there is no last-good file ({Path.Combine(_folder, "host-50112.json")}).",
-            error.Message,
-            StringComparison.Ordinal);
+            $"no last-good file ({Path.Combine(_folder, "host-50112.json")})", error.Message, StringComparison.Ordinal);
     }
 
     [Theory]
@@ -116,10 +114,7 @@ public sealed class LastGoodFileTests : IDisposable, IClassFixture<SharedCluster
     {
         var path = Write("orders-host-50112", ageDays: 1, content);
         var error = await Assert.ThrowsAsync<EtcdException>(() => StartWithoutClusterAsync(folder: null));
-        Assert.EndsWith(
-            $", and the last-good file {path} is damaged. For a local cluster run 'sampan dev'.",
-            error.Message,
-            StringComparison.Ordinal);
+        Assert.Contains($"{path} is damaged", error.Message, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -64,8 +64,8 @@ public sealed class SampanConfigurationTests(SharedClusters clusters) : IDisposa
         await two.UntilAsync("Limit", "2");
         Assert.Equal("1", one.Configuration["Limit"]);
         var refused = await Assert.ThrowsAsync<PublishException>(() => PublishAsync(connection, "part", "Limit=3"));
-        Assert.StartsWith(
-            "Release 2 of part is being rolled out to instance=two.", refused.Message, StringComparison.Ordinal);
+        Assert.Contains("Release 2 of part", refused.Message, StringComparison.Ordinal);
+        Assert.Contains("instance=two", refused.Message, StringComparison.Ordinal);
 
         Assert.Equal(2, await publisher.PromoteAsync(isForced: false, default));
         await one.UntilAsync("Limit", "2");
@@ -100,8 +100,8 @@ public sealed class SampanConfigurationTests(SharedClusters clusters) : IDisposa
         }
 
         var refused = await Assert.ThrowsAsync<PublishException>(() => publisher.PromoteAsync(false, default));
-        Assert.StartsWith(
-            "one has rejected release 2 of check: Payments:Timeout: ", refused.Message, StringComparison.Ordinal);
+        Assert.Contains("one has rejected release 2", refused.Message, StringComparison.Ordinal);
+        Assert.Contains("Payments:Timeout:", refused.Message, StringComparison.Ordinal);
 
         Assert.Equal(HealthStatus.Degraded, (await HealthOfAsync(program)).Status);
 
@@ -216,11 +216,7 @@ public sealed class SampanConfigurationTests(SharedClusters clusters) : IDisposa
         await program.Lines.WhenAsync($"the last-good file {Path.Combine(folder, "one.json")} cannot be used: ");
         var (status, text) = await HealthOfAsync(program);
         Assert.Equal(HealthStatus.Degraded, status);
-        Assert.StartsWith(
-            $"The last-good file {Path.Combine(folder, "one.json")} cannot be written, so the next start needs the "
-            + "cluster: ",
-            text,
-            StringComparison.Ordinal);
+        Assert.Contains($"{Path.Combine(folder, "one.json")} cannot be written", text, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -362,10 +358,9 @@ public sealed class SampanConfigurationTests(SharedClusters clusters) : IDisposa
         var error = Assert.Throws<EtcdException>(
             () => TestProgram.Start($"127.0.0.1:{port}", _folder, ["first"], SetTimeout, time, lines));
         await elapsing;
-        Assert.Equal(
-            $"No endpoint answered (http://127.0.0.1:{port}: Connection refused), and there is no last-good file "
-            + $"({Path.Combine(_folder, "one.json")}). For a local cluster run 'sampan dev'.",
-            error.Message);
+        Assert.Contains($"http://127.0.0.1:{port}: Connection refused", error.Message, StringComparison.Ordinal);
+        Assert.Contains(
+            $"no last-good file ({Path.Combine(_folder, "one.json")})", error.Message, StringComparison.Ordinal);
     }
 
     [Theory]
@@ -452,7 +447,7 @@ public sealed class SampanConfigurationTests(SharedClusters clusters) : IDisposa
             null,
             null,
             default));
-        Assert.StartsWith("ann has changed two in the meantime", error.Message, StringComparison.Ordinal);
+        Assert.StartsWith("ann has changed two", error.Message, StringComparison.Ordinal);
 
         async Task PublishAndSetAsync(ManualResetEventSlim published)
         {

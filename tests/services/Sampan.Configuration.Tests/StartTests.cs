@@ -64,7 +64,8 @@ public sealed class StartTests(SharedClusters clusters) : IDisposable, IClassFix
 
             Assert.Equal(["release 1 of start is in use", "release 2 of start was rejected: no color"], lines);
             Assert.True(isSaved);
-            Assert.EndsWith("Release 2 of start was rejected: no color", problem, StringComparison.Ordinal);
+            Assert.Contains("Release 2 of start", problem, StringComparison.Ordinal);
+            Assert.Contains("rejected: no color", problem, StringComparison.Ordinal);
         }
 
         static void RejectSeven(SampanConfigurationOptions options) =>

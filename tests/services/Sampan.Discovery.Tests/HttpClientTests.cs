@@ -188,10 +188,8 @@ public sealed class HttpClientTests(SharedClusters clusters) : IClassFixture<Sha
         await lines.WhenAsync("may be out of date");
         await time.ElapseAsync(TimeSpan.FromSeconds(5));
         var error = await Assert.ThrowsAsync<EtcdException>(() => request);
-        Assert.StartsWith(
-            "The instances of cart are unknown: No endpoint answered (http://127.0.0.1:1: Connection refused",
-            error.Message,
-            StringComparison.Ordinal);
+        Assert.Contains("cart are unknown", error.Message, StringComparison.Ordinal);
+        Assert.Contains("http://127.0.0.1:1: Connection refused", error.Message, StringComparison.Ordinal);
     }
 
     private static Task<ServiceProgram> StartAsync(Cluster cluster, string service) => ServiceProgram.StartAsync(

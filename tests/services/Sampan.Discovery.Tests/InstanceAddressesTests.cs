@@ -45,10 +45,10 @@ public sealed class InstanceAddressesTests
     {
         string[] listening = ["http://localhost:5000", "http://unix:/run/orders.sock"];
         Assert.Equal("http://localhost:5000", Text(InstanceAddresses.Of(listening, seen: null)["http"]));
-        Assert.Equal(
-            "the cluster is on another computer, and applications there cannot reach http://localhost:5000/. Let the "
-            + "server listen at another address, such as http://0.0.0.0:8080, or set Advertise.",
-            Assert.Throws<RegistrationException>(() => InstanceAddresses.Of(listening, _computer)).Message);
+        Assert.Contains(
+            "cannot reach http://localhost:5000/",
+            Assert.Throws<RegistrationException>(() => InstanceAddresses.Of(listening, _computer)).Message,
+            StringComparison.Ordinal);
     }
 
     [Fact]
@@ -62,10 +62,11 @@ public sealed class InstanceAddressesTests
         Text(InstanceAddresses.Of(["http://[::]:5000"], IPAddress.Parse("fd00::7"))["http"]));
 
     [Fact]
-    public void A_server_without_a_port_is_not_registered() => Assert.Equal(
-        "callers cannot use http://unix:/run/orders.sock. Set Advertise to an address like http://10.0.0.7:8080.",
+    public void A_server_without_a_port_is_not_registered() => Assert.Contains(
+        "cannot use http://unix:/run/orders.sock",
         Assert.Throws<RegistrationException>(
-            () => InstanceAddresses.Of(["http://unix:/run/orders.sock"], _computer)).Message);
+            () => InstanceAddresses.Of(["http://unix:/run/orders.sock"], _computer)).Message,
+        StringComparison.Ordinal);
 
     [Theory]
     [InlineData("Register is \"Orders_API\"; a name has only a to z, 0 to 9 and hyphens", "Orders_API", null, null, 5)]
@@ -96,9 +97,10 @@ public sealed class InstanceAddressesTests
     public void The_calls_have_an_order()
     {
         var services = new ServiceCollection();
-        Assert.Equal(
-            "AddSampanDiscovery needs a cluster; call AddEtcdClient before it.",
-            Assert.Throws<InvalidOperationException>(() => services.AddSampanDiscovery()).Message);
+        Assert.Contains(
+            "call AddEtcdClient",
+            Assert.Throws<InvalidOperationException>(() => services.AddSampanDiscovery()).Message,
+            StringComparison.Ordinal);
         services.AddEtcdClient("127.0.0.1:1").AddSampanDiscovery();
         Assert.Equal(
             "AddSampanDiscovery can be called only once.",

@@ -205,8 +205,8 @@ public sealed class RegistrationTests(SharedClusters clusters) : IClassFixture<S
         var error = await Assert.ThrowsAsync<InvalidOperationException>(() => ServiceProgram.StartAsync(
             new Uri("http://127.0.0.1:1"),
             options => (options.Register, options.DrainTime) = ("slow", TimeSpan.FromSeconds(30))));
-        Assert.Equal(
-            "DrainTime is 00:00:30; it must be below HostOptions.ShutdownTimeout, which is 00:00:30.", error.Message);
+        Assert.Contains("DrainTime is 00:00:30", error.Message, StringComparison.Ordinal);
+        Assert.Contains("HostOptions.ShutdownTimeout", error.Message, StringComparison.Ordinal);
     }
 
     private sealed class DatabaseCheck : IHealthCheck

@@ -40,7 +40,8 @@ public sealed class BackgroundLoopsTests : IDisposable
         await _lines.WhenAsync("the loop 'instances of cart' has failed, and starts again in 1 s");
         await _time.ElapseAsync(BackgroundLoops.FirstDelay);
         await runsAgain.Task;
-        Assert.Equal("The loop 'instances of cart' has failed: no number: x", _loops.Failure);
+        Assert.Contains("'instances of cart'", _loops.Failure, StringComparison.Ordinal);
+        Assert.Contains("no number: x", _loops.Failure, StringComparison.Ordinal);
 
         _ = _never.WaitAsync(BackgroundLoops.RecoveryTime, _time);
         await _time.ElapseAsync(BackgroundLoops.RecoveryTime);

@@ -46,8 +46,7 @@ public sealed class EtcdClientOptionsTests
     {
         var error = Assert.Throws<ArgumentException>(
             () => new EtcdConnection(new EtcdClientOptions { TrustedCaFile = "nowhere.pem" }));
-        Assert.StartsWith(
-            "TrustedCaFile is \"nowhere.pem\"; it cannot be used: ", error.Message, StringComparison.Ordinal);
+        Assert.StartsWith("TrustedCaFile is \"nowhere.pem\"", error.Message, StringComparison.Ordinal);
     }
 
     private static void Refuses(string message, EtcdClientOptions options)

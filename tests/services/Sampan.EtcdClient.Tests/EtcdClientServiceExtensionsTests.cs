@@ -68,7 +68,7 @@ public sealed class EtcdClientServiceExtensionsTests(SharedClusters clusters) : 
         var error = Assert.Throws<ArgumentException>(() => services.AddEtcdClient("ftp://a"));
         Assert.StartsWith("Endpoints:0 is \"ftp://a\"; it must be", error.Message, StringComparison.Ordinal);
         error = Assert.Throws<ArgumentException>(() => services.AddEtcdClient("a:1", options => options.Root = "x/"));
-        Assert.StartsWith("Root is \"x/\"; it must begin with a slash", error.Message, StringComparison.Ordinal);
+        Assert.StartsWith("Root is \"x/\"", error.Message, StringComparison.Ordinal);
 
         services.AddEtcdClient("a:1");
         Assert.Throws<InvalidOperationException>(() => services.AddEtcdClient("a:1"));

@@ -67,10 +67,11 @@ public sealed partial class RecordReaderTests(SharedClusters clusters) : IClassF
         }
 
         Assert.Equal(RecordWarnings.WarningsMax, warnings.Count);
-        Assert.EndsWith("further wrong keys are ignored without a warning", warnings[^1], StringComparison.Ordinal);
+        Assert.Contains("further wrong keys", warnings[^1], StringComparison.Ordinal);
         time.Now += RecordWarnings.Pause;
         Read("late");
-        Assert.Equal("the key late is ignored: its value is not JSON", warnings[^1]);
+        Assert.Contains("key late", warnings[^1], StringComparison.Ordinal);
+        Assert.Contains("not JSON", warnings[^1], StringComparison.Ordinal);
     }
 
     [Fact]

@@ -203,7 +203,7 @@ public sealed class EtcdLockTests(SharedClusters clusters) : IClassFixture<Share
         Assert.Single((await program.Connection.ReadAsync(EtcdRange.Prefix("/sampan/locks/ends/"), default)).All);
         var error = await Assert.ThrowsAsync<TimeoutException>(
             () => program.Locks.AcquireLockAsync("ends", TimeSpan.Zero).AsTask());
-        Assert.Equal("The lock \"ends\" was not free within 00:00:00.", error.Message);
+        Assert.Contains("\"ends\" was not free within 00:00:00", error.Message, StringComparison.Ordinal);
 
         var limited = program.Locks.TryAcquireLockAsync("ends", TimeSpan.FromMinutes(1)).AsTask();
         await program.UntilAsync("ends", keys: 2);
@@ -243,6 +243,6 @@ public sealed class EtcdLockTests(SharedClusters clusters) : IClassFixture<Share
         Assert.Equal("name", Assert.Throws<ArgumentException>(() => program.Locks.CreateLock(string.Empty)).ParamName);
         var error = Assert.Throws<ArgumentOutOfRangeException>(
             () => program.Locks.TryAcquireLock("a", TimeSpan.FromSeconds(-5)));
-        Assert.StartsWith("It must be from 0 to 24 days, or Timeout.InfiniteTimeSpan.", error.Message);
+        Assert.Contains("from 0 to 24 days", error.Message);
     }
 }

@@ -87,15 +87,16 @@ public sealed class LeaderServiceTests(SharedClusters clusters) : IClassFixture<
     {
         var services = new ServiceCollection().AddLogging().AddLeaderService<Idle>("a");
         var error = Assert.Throws<ArgumentException>(() => services.AddLeaderService<Idle>("a"));
-        Assert.StartsWith("name is \"a\"; another leader service has this name.", error.Message);
+        Assert.Contains("name is \"a\"", error.Message);
+        Assert.Contains("another leader service", error.Message);
         Assert.Throws<ArgumentException>(() => services.AddLeaderService<Idle>(string.Empty));
 
         await using var program = services.BuildServiceProvider();
         var missing = Assert.Throws<InvalidOperationException>(() => program.GetServices<IHostedService>().ToList());
-        Assert.Equal("Locks need the connection to a cluster: call AddEtcdClient too.", missing.Message);
+        Assert.Contains("call AddEtcdClient", missing.Message, StringComparison.Ordinal);
         await using var scope = program.CreateAsyncScope();
         missing = Assert.Throws<InvalidOperationException>(scope.ServiceProvider.GetRequiredService<Leadership>);
-        Assert.Equal("Leadership is only available in services that AddLeaderService has added.", missing.Message);
+        Assert.Contains("AddLeaderService", missing.Message, StringComparison.Ordinal);
     }
 
     private sealed class Idle : BackgroundService

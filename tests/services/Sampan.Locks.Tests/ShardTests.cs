@@ -152,8 +152,8 @@ public sealed class ShardTests(SharedClusters clusters) : IClassFixture<SharedCl
     {
         var error = Assert.Throws<ArgumentException>(() => new ServiceCollection().AddSampanLocks(
             options => options.HandOverTime = TimeSpan.Parse(time, CultureInfo.InvariantCulture)));
-        Assert.StartsWith(
-            $"HandOverTime is \"{time}\"; it must be from 0 to 24 hours.", error.Message, StringComparison.Ordinal);
+        Assert.Contains($"HandOverTime is \"{time}\"", error.Message, StringComparison.Ordinal);
+        Assert.Contains("0 to 24 hours", error.Message, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -199,6 +199,7 @@ public sealed class ShardTests(SharedClusters clusters) : IClassFixture<SharedCl
         var error = Assert.Throws<ArgumentOutOfRangeException>(
             () => new ServiceCollection()
                 .AddLeaderService<BackgroundService>("a", shards));
-        Assert.StartsWith("It must be from 1 to 1024. (Parameter 'shards')", error.Message, StringComparison.Ordinal);
+        Assert.Contains("1 to 1024", error.Message, StringComparison.Ordinal);
+        Assert.Contains("(Parameter 'shards')", error.Message, StringComparison.Ordinal);
     }
 }

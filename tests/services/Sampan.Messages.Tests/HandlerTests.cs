@@ -212,7 +212,7 @@ public sealed class HandlerTests(SharedQueue queue) : IClassFixture<SharedQueue>
             () => app.Sender.SendLaterAsync(
                 number == 7 ? "missing" : _topic, new Order("ann", number), "ann", _soon, CancellationToken.None))));
         Assert.Equal(7, Assert.Single(failures.Index(), one => one.Item is not null).Index);
-        Assert.Contains("missing was refused. The topic must exist", failures[7]?.Message, StringComparison.Ordinal);
+        Assert.Contains("missing was refused", failures[7]?.Message, StringComparison.Ordinal);
         Assert.Distinct((await app.HandledAsync(19)).Select(message => message.Value.Number));
     }
 

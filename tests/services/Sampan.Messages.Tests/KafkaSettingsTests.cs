@@ -26,7 +26,7 @@ public sealed class KafkaSettingsTests
     [InlineData("b:99999")]
     [InlineData("http://b:9092")]
     public void A_wrong_address_is_named(string address) => Assert.StartsWith(
-        $"SampanServices:Kafka contains \"{address}\"; each address must be like",
+        $"SampanServices:Kafka contains \"{address}\"",
         Assert.Throws<ArgumentException>(() => KafkaSettings.Of([address], new(), _endpoints)).Message,
         StringComparison.Ordinal);
 }

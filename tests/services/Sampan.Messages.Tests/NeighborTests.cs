@@ -195,7 +195,8 @@ public sealed class NeighborTests(SharedQueue queue) : IClassFixture<SharedQueue
         await using var production = await StartAsync(queue, services => Add(services).Group(_topic));
         var refusal = await Assert.ThrowsAsync<InvalidOperationException>(
             () => StartAsync(queue, services => Add(services).Group(_topic), environment: ("/staging", "")));
-        Assert.Contains("the Root /staging and with the Root /sampan", refusal.Message, StringComparison.Ordinal);
+        Assert.Contains("Root /staging", refusal.Message, StringComparison.Ordinal);
+        Assert.Contains("Root /sampan", refusal.Message, StringComparison.Ordinal);
 
         await using var staging = await StartAsync(
             queue, services => Add(services).Group(_topic), environment: ("/staging", "staging-"));

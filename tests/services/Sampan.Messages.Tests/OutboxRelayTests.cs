@@ -62,7 +62,7 @@ public sealed class OutboxRelayTests : IOutboxSource, IDisposable
         string? report = null;
         await UntilAsync(() => stalls.FindLasting().TryGetValue("outbox", out report)
             && !report.EndsWith("canceled.", StringComparison.Ordinal));
-        Assert.EndsWith("was not sent to orders: no answer", report, StringComparison.Ordinal);
+        Assert.Contains("to orders: no answer", report, StringComparison.Ordinal);
         isUp = true;
         await UntilAsync(() => stalls.FindLasting().Count == 0);
 

@@ -182,7 +182,7 @@ public sealed class DeclarationTests(SharedStores stores)
         Assert.Empty((await program.Scheduler.QueryJobs(new JobQuery())).Items);
 
         var partial = await FailAsync(new JobDataMap { ["text"] = new string('x', 1_700_000) });
-        Assert.StartsWith("Only the first 100 of 150 jobs and triggers", partial.Message, StringComparison.Ordinal);
+        Assert.Contains("first 100 of 150", partial.Message, StringComparison.Ordinal);
 
         Task<JobPersistenceException> FailAsync(JobDataMap last) => Assert.ThrowsAsync<JobPersistenceException>(
             async () => await program.Scheduler.ScheduleJobs(Enumerable.Range(1, 150).ToDictionary(

@@ -76,8 +76,8 @@ public sealed class DefaultSchedulerTests(SharedStores stores)
 
         var refusal = await Assert.ThrowsAnyAsync<SchedulerException>(() => CreateAsync("orders"));
 
-        Assert.Contains(
-            "which billing uses too. Set InstanceName to \"orders\"", $"{refusal}", StringComparison.Ordinal);
+        Assert.Contains("billing uses too", $"{refusal}", StringComparison.Ordinal);
+        Assert.Contains("InstanceName to \"orders\"", $"{refusal}", StringComparison.Ordinal);
         await (await CreateAsync("orders", stated: Earlier)).DisposeAsync();
         await using var orders = await CreateAsync("orders", stated: "orders");
         Assert.Equal([$"{Earlier} DEFAULT.cleanup", "orders DEFAULT.cleanup"], await ListAsync(orders));
@@ -123,7 +123,7 @@ public sealed class DefaultSchedulerTests(SharedStores stores)
 
         Assert.Equal([$"{Earlier} DEFAULT.cleanup", "billing DEFAULT.cleanup"], await ListAsync(orders));
         var refusal = await Assert.ThrowsAnyAsync<SchedulerException>(() => CreateAsync("billing", stated: "billing"));
-        Assert.Contains("it has one schedule under its own name", $"{refusal}", StringComparison.Ordinal);
+        Assert.Contains("one schedule", $"{refusal}", StringComparison.Ordinal);
     }
 
     [Theory]

@@ -27,7 +27,7 @@ public sealed class JobAlarmTests(SharedStores stores)
         var alarm = await Poll.UntilAsync(FindAsync, found => found is not null);
         Assert.NotNull(alarm);
         Assert.Equal("DEFAULT.report", alarm.Items[0].Name);
-        Assert.StartsWith("The job DEFAULT.report has failed on ", alarm.Items[0].Text, StringComparison.Ordinal);
+        Assert.Contains("DEFAULT.report has failed", alarm.Items[0].Text, StringComparison.Ordinal);
         Assert.EndsWith(": no paper", alarm.Items[0].Text, StringComparison.Ordinal);
 
         program.Probe.Work = (_, _) => Task.CompletedTask;

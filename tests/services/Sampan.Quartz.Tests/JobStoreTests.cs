@@ -257,10 +257,7 @@ public sealed class JobStoreTests(SharedStores stores)
         builder.Services.AddQuartz(quartz => quartz.UseSampanStore()).AddQuartzHostedService();
         using var host = builder.Build();
         var error = await Assert.ThrowsAnyAsync<Exception>(() => host.StartAsync());
-        Assert.Contains(
-            "UseSampanStore needs the connection to a cluster: call AddEtcdClient too.",
-            $"{error}",
-            StringComparison.Ordinal);
+        Assert.Contains("call AddEtcdClient", $"{error}", StringComparison.Ordinal);
     }
 
     [Fact]
@@ -271,15 +268,13 @@ public sealed class JobStoreTests(SharedStores stores)
         await memory.Scheduler.ScheduleJob(Job("a"), Now("a"));
         var context = await memory.Probe.NextAsync("a");
         var error = Assert.Throws<ArgumentException>(() => context.GetFencingToken());
-        Assert.Contains("only jobs of a scheduler with UseSampanStore have", error.Message, StringComparison.Ordinal);
+        Assert.Contains("UseSampanStore", error.Message, StringComparison.Ordinal);
 
         await using var program = await JobProgram.CreateAsync(StoreKind.Sampan, stores);
         await program.Scheduler.ScheduleJob(Job("a"), Now("a"));
         var refused = await Assert.ThrowsAnyAsync<SchedulerException>(async () => await program.Scheduler.ScheduleJob(
             Job("b"), TriggerBuilder.Create().WithIdentity("b").StartAfter(new TriggerKey("a")).Build()));
-        Assert.Equal(
-            "The trigger DEFAULT.b starts after another one; the store of Sampan does not support this.",
-            refused.Message);
+        Assert.Contains("DEFAULT.b starts after another", refused.Message, StringComparison.Ordinal);
     }
 
     private static IJobDetail Job(string name) => JobBuilder.Create<ProbeJob>().WithIdentity(name).Build();

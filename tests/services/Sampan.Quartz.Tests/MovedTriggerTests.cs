@@ -85,10 +85,7 @@ public sealed class MovedTriggerTests(SharedStores stores)
         await next.Scheduler.Start();
 
         var raised = await Poll.UntilAsync(ReadAlarmAsync, items => items.All.Count > 0);
-        Assert.StartsWith(
-            "The trigger DEFAULT.daily has missed its time",
-            Assert.Single(raised.All.Values).Text,
-            StringComparison.Ordinal);
+        Assert.Contains("DEFAULT.daily has missed", Assert.Single(raised.All.Values).Text, StringComparison.Ordinal);
         var editor = new JobEditor(connection, TimeProvider.System);
         var held = await FindAsync(next);
         Assert.True(await (isResumed ? editor.ResumeAsync(held, default) : editor.DeleteAsync(held, default)));

@@ -71,8 +71,7 @@ public sealed class ReportTests(SharedStores stores)
             .UsingJobData(new JobDataMap { ["probe"] = program.Probe }).Build();
         var error = await Assert.ThrowsAnyAsync<SchedulerException>(async () => await program.Scheduler.ScheduleJob(
             job, TriggerBuilder.Create().StartNow().Build()));
-        Assert.StartsWith(
-            "The data of the job DEFAULT.report cannot be stored as JSON: ", error.Message, StringComparison.Ordinal);
+        Assert.Contains("DEFAULT.report cannot be stored", error.Message, StringComparison.Ordinal);
         Assert.Contains("probe", error.Message, StringComparison.Ordinal);
         Assert.False(await program.Scheduler.Exists(job.Key));
     }

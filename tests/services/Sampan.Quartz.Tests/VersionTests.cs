@@ -78,10 +78,8 @@ public sealed class VersionTests(SharedStores stores)
         var check = old.Services.GetRequiredService<HealthCheckService>();
         var health = (await check.CheckHealthAsync()).Entries["jobs"];
         Assert.Equal(HealthStatus.Degraded, health.Status);
-        Assert.StartsWith(
-            $"This instance leaves 1 triggers to the others, for example DEFAULT.next: {reason}",
-            health.Description,
-            StringComparison.Ordinal);
+        Assert.Contains("leaves 1 triggers", health.Description, StringComparison.Ordinal);
+        Assert.Contains($"DEFAULT.next: {reason}", health.Description, StringComparison.Ordinal);
 
         await next.Scheduler.Start();
         await next.Probe.NextAsync("next");

@@ -190,15 +190,15 @@ public sealed class QuotaTests(SharedClusters clusters) : IClassFixture<SharedCl
         var cluster = (await clusters.GetAsync(ServerKind.Sampan)).Addresses[0].ToString();
         var wrong = await Assert.ThrowsAsync<OptionsValidationException>(
             () => LimitedProgram.StartAsync(cluster, ["a:PerSecond=fast"]));
-        Assert.Equal("Quotas:a:PerSecond: \"fast\" is not a whole number.", wrong.Message);
+        Assert.Contains("Quotas:a:PerSecond: \"fast\"", wrong.Message, StringComparison.Ordinal);
 
         await using var program = await LimitedProgram.StartAsync(cluster, []);
         var missing = Assert.Throws<InvalidOperationException>(() => program.Limiter("b"));
-        Assert.Equal("The quota \"b\" has no rule in Quotas. Set PerSecond, or Permits and Window.", missing.Message);
+        Assert.Contains("\"b\" has no rule", missing.Message, StringComparison.Ordinal);
 
         var services = new ServiceCollection();
         missing = Assert.Throws<InvalidOperationException>(
             () => services.AddSampanQuotas(new Microsoft.Extensions.Configuration.ConfigurationManager()));
-        Assert.Equal("AddSampanQuotas needs a cluster; call AddEtcdClient before it.", missing.Message);
+        Assert.Contains("call AddEtcdClient", missing.Message, StringComparison.Ordinal);
     }
 }

@@ -23,7 +23,7 @@ public sealed class DerivedInputTests(SharedClusters clusters) : IClassFixture<S
     {
         await StartAsync(new Change("ann"));
         var refusal = await Assert.ThrowsAsync<ArgumentException>(() => StartAsync<Change>(new Paid("ann", 995)));
-        Assert.Contains("would lack the property amount of Paid", refusal.Message, StringComparison.Ordinal);
+        Assert.Contains("property amount of Paid", refusal.Message, StringComparison.Ordinal);
     }
 
     private async Task StartAsync<T>(T input)

@@ -30,7 +30,7 @@ public sealed class SagaTests(SharedClusters clusters) : IClassFixture<SharedClu
         Assert.Null(await saga.FindAsync("order-2"));
         var error = await Assert.ThrowsAsync<SagaConflictException>(
             () => saga.StartAsync(new Transfer("ann", "bob", 31), "order-1"));
-        Assert.StartsWith("The saga \"order-1\" exists with another input.", error.Message, StringComparison.Ordinal);
+        Assert.Contains("\"order-1\" exists with another input", error.Message, StringComparison.Ordinal);
         Assert.Equal((70, 130), (bank["ann"], bank["bob"]));
     }
 

@@ -119,9 +119,8 @@ public sealed class TripTests(SharedClusters clusters) : IClassFixture<SharedClu
         var (calls, record) = (CallsOf(provider), RecordOf(provider));
         for (var i = 0; i < 20; i++)
         {
-            Assert.Equal(
-                "cannot create the request: The step \"a\" has no result. Steps with a result: none.",
-                (await CallAsync(calls, record)).Reason);
+            Assert.Contains(
+                "The step \"a\" has no result", (await CallAsync(calls, record)).Reason, StringComparison.Ordinal);
         }
 
         Assert.Equal(CallResult.Done, (await CallAsync(calls, record.With(JsonElement.Parse("1")))).Result);

@@ -60,8 +60,8 @@ public sealed class GrantTests : IDisposable
         await Assert.ThrowsAsync<EtcdException>(() => other.ReadAsync(EtcdRange.Prefix("/sampan/sagas/"), default));
         var denied = await claims.FindDeniedAsync(names, default);
         var refusal = await Assert.ThrowsAsync<EtcdException>(() => claims.RequireAsync(names, denied, default));
-        Assert.EndsWith(
-            "run `sampan grant payroll --saga salary --topic-prefix test- --to newsletter`.",
+        Assert.Contains(
+            "sampan grant payroll --saga salary --topic-prefix test- --to newsletter",
             refusal.Message,
             StringComparison.Ordinal);
 

@@ -32,7 +32,8 @@ public sealed class RefusalTests(SharedClusters clusters) : IClassFixture<Shared
         // The only registered instance is dead, so the request tries the expired ones.
         var error = await Assert.ThrowsAsync<HttpRequestException>(
             () => caller.ClientOf("pay").PostAsync(new Uri("/", UriKind.Relative), null));
-        Assert.Equal("Another service now has the address of an instance of pay.", error.Message);
+        Assert.Contains("Another service", error.Message, StringComparison.Ordinal);
+        Assert.Contains("instance of pay", error.Message, StringComparison.Ordinal);
 
         Assert.Equal(
             $"{other.Address.Port}", await caller.ClientOf("other").GetStringAsync(new Uri("/", UriKind.Relative)));

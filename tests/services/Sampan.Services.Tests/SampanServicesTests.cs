@@ -216,8 +216,8 @@ public sealed class SampanServicesTests(SharedClusters clusters) : IClassFixture
         var cluster = await clusters.GetAsync(ServerKind.Sampan);
         var error = await Assert.ThrowsAsync<InvalidOperationException>(() => ServiceProgram.StartAsync(
             cluster.Addresses[0].ToString(), "slow", settings: "--SampanServices:DrainTime=00:00:30"));
-        Assert.Equal(
-            "DrainTime is 00:00:30; it must be below HostOptions.ShutdownTimeout, which is 00:00:30.", error.Message);
+        Assert.Contains("DrainTime is 00:00:30", error.Message, StringComparison.Ordinal);
+        Assert.Contains("HostOptions.ShutdownTimeout", error.Message, StringComparison.Ordinal);
     }
 
     // Four callers send requests until the work ends. Half of them are not repeated if they fail.

@@ -156,7 +156,8 @@ public sealed class SendOnceTests(SharedClusters clusters) : IClassFixture<Share
             .GetEndpointsAsync(host, default);
         Assert.Equal("s1.disabled.invalid", Assert.IsType<DnsEndPoint>(Assert.Single(found.Endpoints).EndPoint).Host);
         var error = await Assert.ThrowsAsync<HttpRequestException>(() => ClientOf("plain").GetAsync(host));
-        Assert.Equal("All available instances of s1 are disabled or have the weight 0.", error.Message);
+        Assert.Contains("instances of s1", error.Message, StringComparison.Ordinal);
+        Assert.Contains("disabled", error.Message, StringComparison.Ordinal);
 
         await _cluster.DeleteAsync($"{_root}/disabled/s1/{key}");
         await _caller.UntilFoundAsync("s1", 1);

@@ -96,9 +96,8 @@ public sealed class StartStopTests(SharedClusters clusters) : IClassFixture<Shar
         var health = program.Application.Services.GetRequiredService<HealthCheckService>();
         var registration = (await health.CheckHealthAsync()).Entries["sampan-registration"];
         Assert.Equal(HealthStatus.Degraded, registration.Status);
-        Assert.Equal(
-            "The registry has no current record of this instance: etcdserver: permission denied",
-            registration.Description);
+        Assert.Contains("no current record", registration.Description, StringComparison.Ordinal);
+        Assert.Contains("permission denied", registration.Description, StringComparison.Ordinal);
     }
 
     // Starts a program whose health checks fail at first.

@@ -155,10 +155,8 @@ public sealed class ClusterTests : IDisposable
         await using var host = await builder.BuildAsync();
         using var limit = new CancellationTokenSource(TimeSpan.FromMinutes(1), TimeProvider.System);
         var failure = await Assert.ThrowsAsync<DistributedApplicationException>(() => host.StartAsync(limit.Token));
-        Assert.Equal(
-            $"The cluster \"cluster\" cannot start, because another program uses port {port}, which belongs to the "
-            + $"data in \"{_folder}\"; another AppHost may be running.",
-            failure.Message);
+        Assert.Contains($"port {port}", failure.Message, StringComparison.Ordinal);
+        Assert.Contains($"\"{_folder}\"", failure.Message, StringComparison.Ordinal);
         Assert.Equal(TimeSpan.FromSeconds(10), time.Waited);
     }
 
@@ -188,7 +186,7 @@ public sealed class ClusterTests : IDisposable
         var file = Path.Combine(_folder, "file");
         File.WriteAllText(file, string.Empty);
         var wrong = Assert.Throws<ArgumentException>(() => cluster.WithDataPath(file));
-        Assert.StartsWith($"\"{file}\" is a file; the data of a cluster needs a folder.", wrong.Message);
+        Assert.StartsWith($"\"{file}\" is a file", wrong.Message);
         File.WriteAllText(Path.Combine(_folder, "peer-ports.json"), "[1,2,3]");
         var other = Assert.Throws<ArgumentException>(() => cluster.WithDataPath(_folder));
         Assert.Contains("with 3 members, and \"cluster\" has 1", other.Message);

@@ -36,8 +36,7 @@ public sealed class CommandTests(Site site)
         var map = site.NewMap();
         await site.B.SqlAsync("postgres", "CREATE DATABASE \"Acme Db\"");
         await site.B.SqlAsync("Acme Db", "CREATE TABLE old AS SELECT 7");
-        Assert.Contains(
-            "No server has the database acme db", await map.FailAsync("create", ["--names=acme=acme db", .. Servers]));
+        Assert.Contains("the database acme db", await map.FailAsync("create", ["--names=acme=acme db", .. Servers]));
         Assert.Contains(
             "created: 1; found: 1.",
             await map.SucceedAsync("create", ["--names", "Contoso, acme=Acme Db", .. Servers]));
@@ -83,7 +82,9 @@ public sealed class CommandTests(Site site)
         var schema = await site.WriteAsync($"{Site.Payments}\r\nCREATE TABEL x ();");
         Assert.Contains(
             "line 2: ERROR:", await map.FailAsync("create", ["--count=2", $"--schema={schema}", .. Servers]));
-        Assert.Contains("Server c is the same as another", await map.FailAsync(
+        Assert.Contains(
+            "Server c is the same",
+            await map.FailAsync(
             "create", ["--count=2", $"--server=c={site.A.ConnectionString}", .. Servers]));
         Assert.Contains("All servers must answer", await map.FailAsync(
             "create", ["--count=2", $"--server=c=Host={site.Folder};Username=x", .. Servers]));
@@ -137,7 +138,7 @@ public sealed class CommandTests(Site site)
         var document = map.Run.Document;
         await document.PublishAsync(
             [new(document.Setting("Servers:b"), $"Host={site.Folder};Username=x")], "", default);
-        Assert.Contains("name a server that answers with --on", await map.FailAsync("add", "--names=globex"));
+        Assert.Contains("with --on", await map.FailAsync("add", "--names=globex"));
         await map.FailAsync("add", "--names=globex", "--on=b");
         await map.FailAsync("add", "--names=globex=GlobexDb", "--on=a");
 

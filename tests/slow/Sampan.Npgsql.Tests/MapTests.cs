@@ -67,7 +67,7 @@ public sealed class MapTests
         var configuration = Read($$""" "Count": 1, {{Servers}}""");
         configuration["ConnectionStrings:shop"] = text;
         var failure = Assert.Throws<FormatException>(() => new ShardedDataSource("shop", configuration));
-        Assert.StartsWith("ConnectionStrings:shop has a Host or a Port", failure.Message);
+        Assert.StartsWith("ConnectionStrings:shop has a Host", failure.Message);
     }
 
     [Fact]

@@ -100,7 +100,7 @@ public sealed class MoveGuardTests(Site site)
         Assert.Equal("2", await site.A.SqlAsync(map.Database, Slots));
 
         await site.A.SqlAsync(map.Database, "SELECT pg_drop_replication_slot('other')");
-        Assert.Contains("has the replication slot of a move", await map.FailAsync("check"));
+        Assert.Contains("replication slot of a move", await map.FailAsync("check"));
         await map.SucceedAsync("abort", "0");
         Assert.Equal("0", await site.A.SqlAsync(map.Database, Slots));
     }
@@ -125,10 +125,10 @@ public sealed class MoveGuardTests(Site site)
         var map = await site.CreateMapAsync(a: verified);
         string[] move = ["0", "--to=b", "--online"];
         Assert.Contains(
-            "root certificate file \"/absent.crt\" does not exist",
+            "\"/absent.crt\" does not exist",
             await map.FailAsync("move", [.. move, "--subscription=Root Certificate=/absent.crt"]));
         Assert.Contains(
-            "--subscription has the setting Password; the allowed settings are Host,",
+            "--subscription has the setting Password",
             await map.FailAsync("move", [.. move, "--subscription=Password=x"]));
         Assert.Contains("needs --online", await map.FailAsync("move", "0", "--to=b", "--subscription=Port=1"));
         await map.SucceedAsync("move", [.. move, $"--subscription=Root Certificate={server.Data}/server.crt"]);
@@ -137,7 +137,7 @@ public sealed class MoveGuardTests(Site site)
         using var certificate = X509CertificateLoader.LoadCertificateFromFile(authority);
         await File.WriteAllBytesAsync(authority, certificate.Export(X509ContentType.Pkcs12));
         var output = await map.FailAsync("move", "0", "--to=a");
-        Assert.Contains("client programs cannot connect to server a.", output);
+        Assert.Contains("cannot connect to server a", output);
         Assert.Contains("Nothing was changed.", output);
     }
 

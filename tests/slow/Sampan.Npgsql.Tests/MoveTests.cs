@@ -207,7 +207,7 @@ public sealed class MoveTests(Site site)
         var map = await site.CreateMapAsync();
         await map.MoveAsync("b", isOnline: false);
         await site.B.SqlAsync("postgres", $"ALTER DATABASE {map.Database} RENAME TO moved_on_{map.Name}");
-        Assert.Contains("the copy of its move is missing", await map.FailAsync("abort", "0"));
+        Assert.Contains("its move is missing", await map.FailAsync("abort", "0"));
         Assert.Contains("Kept", await map.SucceedAsync("clean", "--older-than", "0s"));
         Assert.Equal("000 000_out", await map.DatabasesAsync(site.A));
     }

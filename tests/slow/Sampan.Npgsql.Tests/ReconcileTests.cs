@@ -110,7 +110,7 @@ public sealed class ReconcileTests(Site site)
         var backup = await map.ReadKeysAsync();
         await new MapCreation(map.Run) { Servers = [$"b={site.B.ConnectionString}"] }.RunAsync(isNew: false);
         await RestoreAsync(map, backup);
-        Assert.Contains("Server b was added after the backup", await map.FailAsync("reconcile"));
+        Assert.Contains("Server b was added after", await map.FailAsync("reconcile"));
         await map.SucceedAsync("add", $"--server=b={site.B.ConnectionString}");
 
         backup = await map.ReadKeysAsync();

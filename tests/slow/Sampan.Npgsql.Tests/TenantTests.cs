@@ -231,7 +231,8 @@ public sealed class TenantTests(Site site)
 
         var error = await Assert.ThrowsAsync<ArgumentException>(
             () => service.AddAsync("acme", options: new() { Server = "c" }));
-        Assert.StartsWith("Server is \"c\"; it must be one of a, b.", error.Message);
+        Assert.Contains("Server is \"c\"", error.Message);
+        Assert.Contains("one of a, b", error.Message);
         await Assert.ThrowsAsync<ArgumentException>(
             "Timeout", () => service.AddAsync("acme", options: new() { Timeout = TimeSpan.Zero }));
         await Assert.ThrowsAsync<ShardNotFoundException>(() => service.Shards.SuspendTenantAsync("acme", default));

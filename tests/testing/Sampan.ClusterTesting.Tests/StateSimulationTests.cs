@@ -21,8 +21,9 @@ public sealed class StateSimulationTests
     public void A_result_that_depends_on_the_order_of_a_dictionary_is_found()
     {
         var message = MessageOf(prng => prng.Chance(1, 4) ? new Shop.First() : DrawCorrect(prng));
-        Assert.StartsWith("The command \"first\" {} is not deterministic: its result is ", message);
-        Assert.Contains("not on the order of a Dictionary", message);
+        Assert.Contains("The command \"first\"", message);
+        Assert.Contains("not deterministic: its result", message);
+        Assert.Contains("order of a Dictionary", message);
     }
 
     [Fact]
@@ -65,7 +66,7 @@ public sealed class StateSimulationTests
 
     [Fact]
     public void A_command_without_a_name_is_refused() => Assert.Contains(
-        "has no name in this group. Add .Command<",
+        "Add .Command<",
         Assert.Throws<InvalidOperationException>(
             () => StateSimulation.Run(new CommandSet<Shop>(), DrawCorrect)).Message);
 

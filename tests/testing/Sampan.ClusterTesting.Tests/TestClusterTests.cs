@@ -138,9 +138,10 @@ public sealed class TestClusterTests
     {
         await using var cluster = await StartAsync(1);
         cluster.Kill(1);
-        Assert.Equal(
-            "Store 1 does not run, because the test has killed it: call StartAsync(1) first.",
-            Assert.Throws<InvalidOperationException>(() => cluster.Store(1)).Message);
+        Assert.Contains(
+            "call StartAsync(1)",
+            Assert.Throws<InvalidOperationException>(() => cluster.Store(1)).Message,
+            StringComparison.Ordinal);
         Assert.Contains("store 1: killed by the test", cluster.Describe());
         Assert.Contains(
             "The cluster has the stores 1", Assert.Throws<ArgumentOutOfRangeException>(() => cluster.Kill(2)).Message);

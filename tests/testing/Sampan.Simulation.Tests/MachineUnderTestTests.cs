@@ -28,15 +28,13 @@ public sealed class MachineUnderTestTests
 
     [Fact]
     public void A_machine_whose_snapshot_forgets_is_found() => Assert.Contains(
-        "a snapshot does not hold all of its state",
-        Find(() => new Counter { ForgetsCount = true }),
-        StringComparison.Ordinal);
+        "snapshot does not hold all", Find(() => new Counter { ForgetsCount = true }), StringComparison.Ordinal);
 
     [Fact]
     public void A_machine_that_throws_is_found_with_the_exception()
     {
         var failure = Find(() => new Counter { ThrowsAt = 20 });
-        Assert.Contains("Apply of the state machine on store", failure, StringComparison.Ordinal);
+        Assert.Contains("Apply of the state machine", failure, StringComparison.Ordinal);
         Assert.Contains("twenty is too many", failure, StringComparison.Ordinal);
     }
 

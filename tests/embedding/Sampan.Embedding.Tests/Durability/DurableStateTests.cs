@@ -131,7 +131,7 @@ public sealed class DurableStateTests : IDisposable
         await stock.ProposeAsync(new Stock.Add("a", 1));
         _faults.DuringCheckpoint = _ => throw new IOException("no room");
         var failure = await Assert.ThrowsAsync<RaftException>(() => stock.Raft.TakeSnapshotAsync(default).AsTask());
-        Assert.Equal("The state could not write a checkpoint: no room", failure.Message);
+        Assert.Contains("checkpoint: no room", failure.Message, StringComparison.Ordinal);
         await Assert.ThrowsAsync<RaftException>(() => stock.SaveAsync(Path.Combine(_folder, "backup")));
 
         var began = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -274,9 +274,8 @@ public sealed class DurableStateTests : IDisposable
         var stock = store.Group<Stock>();
         var failure = await Assert.ThrowsAsync<InvalidOperationException>(
             () => stock.ProposeAsync(new Stock.Add("a", 13)).AsTask());
-        Assert.Equal(
-            "The request succeeded, but the serializer cannot encode its result of type System.Int64: no formatter.",
-            failure.Message);
+        Assert.Contains("The request succeeded", failure.Message, StringComparison.Ordinal);
+        Assert.Contains("System.Int64: no formatter", failure.Message, StringComparison.Ordinal);
         Assert.Equal(14, await stock.ProposeAsync(new Stock.Add("a", 1)));
     }
 

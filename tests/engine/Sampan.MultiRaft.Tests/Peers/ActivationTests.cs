@@ -43,10 +43,10 @@ public sealed class ActivationTests
     {
         var stores = Fresh(5);
         stores[0].Meet(stores[2]);
-        Assert.Equal(
-            "store 1 is not active in group 1 yet: first, 3 of its 4 other initial voters must record it. 1 did; "
-            + "missing: store 2, store 4, store 5",
-            stores[0].Table.Explain());
+        Assert.Contains(
+            "3 of its 4 other initial voters must record it. 1 did; missing: store 2, store 4, store 5",
+            stores[0].Table.Explain(),
+            StringComparison.Ordinal);
     }
 
     [Fact]

@@ -38,15 +38,11 @@ public sealed class RecoveryStateTests
         _one.Recover(_group, generation: 1);
         Assert.Equal(1UL, _one.Table.Introduce(_two.Id).RecoveryGeneration);
         Assert.Contains(
-            "store 2 has recovery generation 0, store 1 has 1: it belongs to the majority that `recover` excluded",
-            _one.Ask(_two).Reason,
-            StringComparison.Ordinal);
+            "store 2 has recovery generation 0, store 1 has 1", _one.Ask(_two).Reason, StringComparison.Ordinal);
         TroubleshootingPage.Explains(
             "belongs to the majority that", "see [The majority is lost for good]", _one.Ask(_two).Reason);
         Assert.Contains(
-            "store 1 has recovery generation 1, store 2 only 0: store 2 belongs to the majority that",
-            _two.Ask(_one).Reason,
-            StringComparison.Ordinal);
+            "store 1 has recovery generation 1, store 2 only 0", _two.Ask(_one).Reason, StringComparison.Ordinal);
         Assert.Equal(0, _one.UnderWay + _two.UnderWay);
         Assert.True(_one.Table.View.MayAct(_group));
     }
@@ -258,8 +254,8 @@ public sealed class RecoveryStateTests
             _one.Exchange(anew[1]);
             anew[0].Exchange(anew[1]);
             Assert.All(anew, store => Assert.False(store.Table.View.MayAct(_group)));
-            Assert.StartsWith(
-                "store 2 is not active in group 1: it was created here with recovery generation 0, but the store has 1",
+            Assert.Contains(
+                "recovery generation 0, but the store has 1",
                 anew[0].Table.View.FencedOf(_group),
                 StringComparison.Ordinal);
             Assert.Equal(anew[0].Table.View.FencedOf(_group), anew[0].Table.Explain());

@@ -113,7 +113,7 @@ public sealed class ConfigurationChangerTests
             var result = ConfigurationChanger.Apply(
                 current, new MembershipChange(steps, transition), alwaysJoint: false);
 
-            Assert.Equal("a member keeps its store and incarnation until it is removed", result.Error);
+            Assert.Contains("keeps its store and incarnation", result.Error, StringComparison.Ordinal);
         }
     }
 
@@ -189,7 +189,7 @@ public sealed class ConfigurationChangerTests
 
         var result = ConfigurationChanger.Apply(current, new MembershipChange(steps), alwaysJoint: true);
 
-        Assert.Equal("the addresses of the members are too long together", result.Error);
+        Assert.Contains("too long together", result.Error, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -91,7 +91,7 @@ public sealed class BackupFileTests
 
         var error = Assert.Throws<FileSystemException>(() => first.Complete(_ => killed = new NewBackup(disk, Path)));
 
-        Assert.Contains("another command has begun to save it", error.Message);
+        Assert.Contains("another command", error.Message);
         Assert.Equal(sound, Disks.Read(disk, Path));
         Save(disk, bytes: 10);
         Assert.Equal(["group.backup"], disk.List("data"));

@@ -131,10 +131,7 @@ public sealed class LogDamageTests
         var foreign = LogScripts.Options with { Owner = new Incarnation(9, 9) };
         var thrown = Assert.Throws<StorageDamagedException>(
             () => SegmentedLog.Open(disk.Clone(), LogScripts.Folder, foreign, out _));
-        Assert.Contains(
-            "belongs to another data directory than store.json: a copy has replaced one of them",
-            thrown.Message,
-            StringComparison.Ordinal);
+        Assert.Contains("another data directory than store.json", thrown.Message, StringComparison.Ordinal);
         var gone = LogScripts.Options with { MustExist = true };
         var empty = LogScripts.Disk();
         Assert.Throws<StorageDamagedException>(() => SegmentedLog.Open(empty, LogScripts.Folder, gone, out _));

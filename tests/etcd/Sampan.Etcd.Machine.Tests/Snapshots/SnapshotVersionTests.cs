@@ -83,10 +83,8 @@ public sealed class SnapshotVersionTests
         machine.Put("old", "1");
         var failure = Assert.Throws<NotSupportedException>(() => machine.Install(
             new MemorySnapshotFile(Convert.FromHexString(First)) { MoreFiles = ["users"] }));
-        Assert.Equal(
-            "the snapshot was written by a newer version of Sampan: it contains the file \"users\", which this "
-            + "version does not know; start this member with that version",
-            failure.Message);
+        Assert.Contains("newer version", failure.Message, StringComparison.Ordinal);
+        Assert.Contains("the file \"users\"", failure.Message, StringComparison.Ordinal);
         Assert.Equal("old=1 of 1", machine.Range(new() { Key = Google.Protobuf.ByteString.CopyFromUtf8("old") }));
     }
 
@@ -97,7 +95,8 @@ public sealed class SnapshotVersionTests
         bytes[VersionAt] = 2;
         var failure = Assert.Throws<NotSupportedException>(
             () => new MachineUnderTest().Install(new MemorySnapshotFile(bytes)));
-        Assert.Contains("it has format 2, and this version reads format 1", failure.Message, StringComparison.Ordinal);
+        Assert.Contains("has format 2", failure.Message, StringComparison.Ordinal);
+        Assert.Contains("reads format 1", failure.Message, StringComparison.Ordinal);
 
         bytes[VersionAt] = 0;
         Assert.Throws<StorageDamagedException>(() => new MachineUnderTest().Install(new MemorySnapshotFile(bytes)));

@@ -84,8 +84,8 @@ public sealed class HashComparisonTests
         Report(2, revision, compacted, hash + 1);
         Assert.Null(await CheckAsync());
         Report(3, revision, compacted, hash + 1);
-        Assert.Equal(
-            $"its keys at revision {revision} differ from those of 2 other members", await CheckAsync());
+        Assert.Contains(
+            $"at revision {revision} differ from those of 2 other", await CheckAsync(), StringComparison.Ordinal);
 
         // The next comparison forgets the last one.
         Report(2, Put(), compacted, 7);

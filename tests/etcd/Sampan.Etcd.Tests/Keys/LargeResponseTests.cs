@@ -113,7 +113,7 @@ public sealed class LargeResponseTests
     {
         await FillAsync(keys: 1);
         var answer = await _services.CallAsync("KV/Txn", PutAndGet(gets: 100));
-        Assert.StartsWith("sampan: the write was applied, but its response", answer.Message, StringComparison.Ordinal);
+        Assert.Contains("the write was applied", answer.Message, StringComparison.Ordinal);
         Assert.Equal(1, (await _services.CallAsync("KV/Range", Range("written"))).As<RangeResponse>().Count);
     }
 

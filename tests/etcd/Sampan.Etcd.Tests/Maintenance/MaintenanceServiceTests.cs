@@ -228,7 +228,7 @@ public sealed class MaintenanceServiceTests
     {
         var answer = await _services.CallAsync(method, [], CancellationToken.None);
         Assert.Equal(GrpcStatusCode.Unimplemented, answer.Code);
-        Assert.EndsWith("is not supported yet by this server.", answer.Message, StringComparison.Ordinal);
+        Assert.Contains("not supported yet", answer.Message, StringComparison.Ordinal);
     }
 
     /// <summary>

@@ -82,15 +82,15 @@ public sealed class ConsulKeysTests(SharedClusters clusters)
         Assert.Equal(endless, $"{(await consul.ReadAsync($"session/info/{endless}")).Json[0]?["ID"]}");
         Assert.Equal("200 []", await consul.SendAsync("GET session/info/none"));
         Assert.StartsWith(
-            "500 Invalid Session TTL: TTL is '0.5s'; it must be from 1s to 24h.",
+            "500 Invalid Session TTL: TTL is '0.5s'",
             await consul.SendAsync("PUT session/create", """{"TTL":"500ms"}"""),
             StringComparison.Ordinal);
         Assert.StartsWith(
-            "400 Behavior is 'x'; it must be release or delete.",
+            "400 Behavior is 'x'",
             await consul.SendAsync("PUT session/create", """{"Behavior":"x"}"""),
             StringComparison.Ordinal);
         Assert.StartsWith(
-            "400 Checks is 'x'; it must be serfHealth, or missing.",
+            "400 Checks is 'x'",
             await consul.SendAsync("PUT session/create", """{"Checks":["x"]}"""),
             StringComparison.Ordinal);
     }

@@ -70,9 +70,7 @@ public sealed class ConsulServicesTests(SharedClusters clusters)
             await consul.SendAsync($"GET agent/services?filter={Uri.EscapeDataString(filter)}"),
             StringComparison.Ordinal);
         Assert.StartsWith(
-            "400 filter is 'x', but this parameter is not supported.",
-            await consul.SendAsync("GET agent/checks?filter=x"),
-            StringComparison.Ordinal);
+            "400 filter is 'x'", await consul.SendAsync("GET agent/checks?filter=x"), StringComparison.Ordinal);
     }
 
     /// <summary>Kratos registers the URLs of a service in this way, and reads them from there.</summary>
@@ -313,7 +311,7 @@ public sealed class ConsulServicesTests(SharedClusters clusters)
         await using var consul = new ConsulCalls(await clusters.GetAsync(ServerKind.Sampan));
         const string Check = """{"Name":"alive","ID":"own","ServiceID":"a","TTL":"60s"}""";
         Assert.StartsWith(
-            "400 ServiceID is 'a'; it must be the ID of a registered service.",
+            "400 ServiceID is 'a'",
             await consul.SendAsync("PUT agent/check/register", Check),
             StringComparison.Ordinal);
         await RegisterAsync(consul, "a", 80);

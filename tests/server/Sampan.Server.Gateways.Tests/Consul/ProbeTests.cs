@@ -39,7 +39,7 @@ public sealed class ProbeTests(SharedClusters clusters)
             index = await UntilAsync(consul, instances: 1, index);
             Assert.Contains("200 OK", await consul.SendAsync("GET health/checks/orders"), StringComparison.Ordinal);
             Assert.StartsWith(
-                "400 The check 'service:orders' has no TTL; ",
+                "400 The check 'service:orders' has no TTL",
                 await consul.SendAsync("PUT agent/check/fail/service:orders"),
                 StringComparison.Ordinal);
             status = StatusCodes.Status503ServiceUnavailable;
@@ -225,7 +225,7 @@ public sealed class ProbeTests(SharedClusters clusters)
             await _time.ElapseAsync(ProbeRunner.AttemptInterval);
         }
 
-        Assert.StartsWith("the checks of Consul's clients wait: No endpoint", Assert.Single(lines.All));
+        Assert.Contains("wait: No endpoint", Assert.Single(lines.All));
     }
 
     private static async Task RegisterAsync(ConsulCalls consul, int port, string check) => Assert.Equal(

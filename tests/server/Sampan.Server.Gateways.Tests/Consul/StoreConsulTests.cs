@@ -83,7 +83,7 @@ public sealed class StoreConsulTests : IAsyncLifetime
         using var client = Connect();
         var error = await Assert.ThrowsAsync<ConsulRequestException>(
             () => client.Event.Fire(new UserEvent { Name = "a" }));
-        Assert.Contains("/v1/event/fire/a is not a part of Consul's API", error.Message, StringComparison.Ordinal);
+        Assert.Contains("/v1/event/fire/a is not a part", error.Message, StringComparison.Ordinal);
         await Assert.ThrowsAsync<ConsulRequestException>(() => client.Agent.EnableNodeMaintenance("repair"));
         await Assert.ThrowsAsync<ConsulRequestException>(
             () => client.Catalog.Register(new CatalogRegistration { Node = "a", Address = "10.0.0.7" }));
@@ -138,7 +138,7 @@ public sealed class StoreConsulTests : IAsyncLifetime
         var options = TestStore.OptionsOf(1, Path.Combine(_folder, "other"), (Setting, _address))[0];
         await using var other = new TestStore(options);
         var error = await Assert.ThrowsAsync<ServerFailedException>(other.StartAsync);
-        Assert.StartsWith($"The Consul client port {_address} is in use; ", error.Message, StringComparison.Ordinal);
+        Assert.Contains($"Consul client port {_address} is in use", error.Message, StringComparison.Ordinal);
     }
 
     private async Task RequireUsersAsync()

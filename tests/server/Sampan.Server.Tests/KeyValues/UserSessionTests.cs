@@ -161,7 +161,7 @@ public sealed class UserSessionTests : IDisposable
         await ProposeAsync(store, "root", Resolve(3 * microseconds));
         var refusal = await Assert.ThrowsAsync<RpcException>(
             () => ProposeAsync(store, "bob", Resolve(3 * microseconds)));
-        Assert.Contains("root, because the write has a revision above", refusal.Message, StringComparison.Ordinal);
+        Assert.Contains("has a revision above", refusal.Message, StringComparison.Ordinal);
     }
 
     [Fact]

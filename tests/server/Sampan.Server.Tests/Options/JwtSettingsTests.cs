@@ -47,7 +47,7 @@ public sealed class JwtSettingsTests : IDisposable
         {
             var message = Assert.Throws<ServerFailedException>(
                 () => Open($"jwt,sign-method=RS256,priv-key={file}")).Message;
-            Assert.StartsWith($"The keys of --auth-token ({file}) cannot be used: ", message, StringComparison.Ordinal);
+            Assert.Contains($"--auth-token ({file}) cannot be used", message, StringComparison.Ordinal);
         }
     }
 

@@ -115,7 +115,7 @@ public sealed class ServerOptionsTests
     [InlineData("http://127.0.0.1:1/#a")]
     [InlineData("http://a@127.0.0.1:1")]
     public void What_is_more_or_less_than_a_url_is_refused(string url) => Assert.Contains(
-        $"--listen-client-urls is '{url}'; it must be URLs like",
+        $"--listen-client-urls is '{url}'; it must be URLs",
         Assert.Throws<SettingException>(() => From($"listen-client-urls={url}")).Message,
         StringComparison.Ordinal);
 

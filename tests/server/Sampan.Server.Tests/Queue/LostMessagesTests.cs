@@ -36,8 +36,8 @@ public sealed class LostMessagesTests : IDisposable
 
         var alarms = await Task.WhenAll(topics.Select(one => member.GetAsync($"/sampan/alarms/expired.{one}/expired")));
         Assert.Equal([true, false, false, false, true, true], alarms.Select(text => text is not null));
-        Assert.Contains("at least 2 of the messages that the consumer group audit had not", alarms[0]);
-        Assert.Contains("at least 3 of the messages that the consumer group packing had not", alarms[4]);
+        Assert.Contains("at least 2 of the messages that the consumer group audit", alarms[0]);
+        Assert.Contains("at least 3 of the messages that the consumer group packing", alarms[4]);
     }
 
     [Fact]

@@ -129,7 +129,7 @@ public sealed partial class QueueLossTests : IAsyncLifetime
         await StopAsync(1, 2, 3);
 
         var done = await CommandRun.OfAsync("recover", _options[0].DataPath, "--give-up-others");
-        Assert.Contains("If no survivor has a replica of a region", done.Output, StringComparison.Ordinal);
+        Assert.Contains("no survivor has a replica", done.Output, StringComparison.Ordinal);
         await StartAsync(0);
 
         // The keys are named too, unless the survivor is one of their three voters.

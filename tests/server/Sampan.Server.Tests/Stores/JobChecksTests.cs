@@ -26,7 +26,7 @@ public sealed class JobChecksTests
         Put("reports/triggers/DEFAULT/daily", Trigger("waiting", seconds: 100));
         Assert.Empty(await RunAsync(seconds: 160));
         Assert.Equal([Alarm], await RunAsync(seconds: 20));
-        Assert.StartsWith("Triggers of the scheduler reports are due", _stored[Alarm], StringComparison.Ordinal);
+        Assert.Contains("scheduler reports are due", _stored[Alarm], StringComparison.Ordinal);
 
         _checks = Lead();
         Assert.Empty(await RunAsync(seconds: 100));

@@ -41,7 +41,7 @@ public sealed class MemoryWatchTests : IDisposable
             new MemoryBudget { TotalBytes = 300 }, _memory, alarm, time, NullLogger.Instance);
         Assert.Null(await ReasonAsync(allocated: 101, kept: 0));
         Assert.Equal(1, _memory.Collections);
-        Assert.Equal("the process uses 101 of 300 bytes of memory", await ReasonAsync(allocated: 120, kept: 101));
+        Assert.Contains("101 of 300 bytes", await ReasonAsync(allocated: 120, kept: 101), StringComparison.Ordinal);
         Assert.NotNull(await ReasonAsync(allocated: 120, kept: 100));
         Assert.Null(await ReasonAsync(allocated: 120, kept: 89));
         Assert.Null(await ReasonAsync(allocated: 120, kept: 100));

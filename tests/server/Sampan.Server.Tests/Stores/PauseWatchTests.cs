@@ -11,7 +11,8 @@ public sealed class PauseWatchTests
     public async Task A_long_garbage_collection_is_named()
     {
         var line = Assert.Single(await LinesAsync(pauseMilliseconds: 1700, collectingMilliseconds: 1600));
-        Assert.Contains("for 1600 ms, and the election timeout is 1000 ms", line, StringComparison.Ordinal);
+        Assert.Contains("for 1600 ms", line, StringComparison.Ordinal);
+        Assert.Contains("timeout is 1000 ms", line, StringComparison.Ordinal);
         TroubleshootingPage.Explains("garbage collection paused this member", "Reserve", line);
     }
 

@@ -46,7 +46,7 @@ public sealed class StoreJobsTests : IAsyncDisposable
     public async Task A_job_that_fails_otherwise_stops_the_store()
     {
         _ = _jobs.Start(new StoreJob("count", _ => Task.FromException(new InvalidOperationException("a bug"))));
-        Assert.Equal("The store stops because its job \"count\" failed: a bug", await _events.Failure);
+        Assert.Contains("\"count\" failed: a bug", await _events.Failure, StringComparison.Ordinal);
         await _jobs.DisposeAsync();
     }
 

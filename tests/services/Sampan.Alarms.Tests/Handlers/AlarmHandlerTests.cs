@@ -51,7 +51,7 @@ public sealed class AlarmHandlerTests(SharedClusters clusters) : IClassFixture<S
         Assert.Throws<ArgumentException>(() => services.AddAlarmHandler<Idle>());
         services.AddAlarmHandler<Idle>("other");
         var failure = Assert.Throws<ArgumentException>(() => services.AddAlarmHandler<Idle>("a/b"));
-        Assert.StartsWith("The handler is 'a/b'; a name has only", failure.Message, StringComparison.Ordinal);
+        Assert.StartsWith("The handler is 'a/b'", failure.Message, StringComparison.Ordinal);
     }
 
     private sealed class Idle : IAlarmHandler

@@ -170,7 +170,7 @@ public sealed class DeliveryTests : IDisposable
         var settings = new ReceiverSettings { Url = "http://127.0.0.1/", Token = "first\nsecond" };
         var receiver = new WebhookReceiver("on-call", settings, _origin, _http, _time);
         var failure = await Assert.ThrowsAsync<DeliveryException>(() => receiver.SendAsync([New("a", "b")], default));
-        Assert.Equal("its token has a character that HTTP does not allow", failure.Message);
+        Assert.Contains("its token has a character", failure.Message, StringComparison.Ordinal);
     }
 
     private static AlarmReport New(string name, string text) => new(

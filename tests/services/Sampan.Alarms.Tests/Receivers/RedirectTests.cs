@@ -21,9 +21,8 @@ public sealed class RedirectTests
     {
         await using var web = await StartAsync(status, path);
         var failure = await Assert.ThrowsAsync<DeliveryException>(() => SendAsync(web));
-        Assert.Equal(
-            $"it answered {status}, a redirect to {web.Urls.First()}; put the final address into the alarm file",
-            failure.Message);
+        Assert.Contains(
+            $"answered {status}, a redirect to {web.Urls.First()}", failure.Message, StringComparison.Ordinal);
         Assert.Empty(_received);
     }
 

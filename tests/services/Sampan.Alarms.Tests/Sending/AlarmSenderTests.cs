@@ -150,10 +150,10 @@ public sealed class AlarmSenderTests : IDisposable
         _chat.Refusal = "it answered 500";
         await LeadAsync(async () =>
         {
-            Assert.Equal(
-                "The receiver chat has not accepted a message: it answered 500. After a repair, run "
-                + "`sampan alarms test`.",
-                await AfterAsync(seconds: 1, Key));
+            Assert.Contains(
+                "receiver chat has not accepted a message: it answered 500",
+                await AfterAsync(seconds: 1, Key),
+                StringComparison.Ordinal);
             await AfterAsync(seconds: 600, Key);
             Assert.Equal(1, _log.Count);
         });

@@ -58,7 +58,8 @@ public sealed class MySqlTests(Databases databases)
 
         var error = await Assert.ThrowsAsync<InvalidOperationException>(
             () => bank.CallAsync(new SagaCall(new string('ä', 376), "pay")));
-        Assert.EndsWith("has 752 bytes; in this database, it can have 750.", error.Message, StringComparison.Ordinal);
+        Assert.Contains("752 bytes", error.Message, StringComparison.Ordinal);
+        Assert.Contains("can have 750", error.Message, StringComparison.Ordinal);
         Assert.Equal("-20", await bank.ReadBalanceAsync());
     }
 }

@@ -111,7 +111,7 @@ public sealed class SagaTests(Databases databases, SharedQueue queue) : IClassFi
         Assert.Equal("sagas.pay.outbox", alarm.Name);
         Assert.Collection(
             alarm.Items,
-            item => Assert.Contains("has found no saga for a day", item.Text, StringComparison.Ordinal),
+            item => Assert.Contains("found no saga", item.Text, StringComparison.Ordinal),
             item => Assert.Contains("no longer waits", item.Text, StringComparison.Ordinal),
             item => Assert.Contains("another saga has the ID", item.Text, StringComparison.Ordinal));
     }

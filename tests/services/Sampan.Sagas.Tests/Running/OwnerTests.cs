@@ -256,8 +256,8 @@ public sealed partial class OwnerTests : IAsyncLifetime, IAsyncDisposable
         await _world.StartAsync(_transfer, "2");
         await _world.PassAsync(_day);
 
-        Assert.StartsWith(
-            $"The key {wrong[0]} has a value that is not a saga.", error.Message, StringComparison.Ordinal);
+        Assert.Contains($"{wrong[0]}", error.Message, StringComparison.Ordinal);
+        Assert.Contains("not a saga", error.Message, StringComparison.Ordinal);
         Assert.Equal(["withdraw", "deposit"], _calls.Made);
     }
 

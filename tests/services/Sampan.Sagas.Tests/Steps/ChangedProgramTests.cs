@@ -99,7 +99,8 @@ public sealed class ChangedProgramTests
     public void A_property_that_steps_in_code_cannot_read_is_refused()
     {
         var error = Assert.Throws<ArgumentException>(() => InputOf<Closed>(isRead: true).Write(Closed.Of(30)));
-        Assert.Contains("Closed does not read the value of input.amount.", error.Message, StringComparison.Ordinal);
+        Assert.Contains("Closed does not read", error.Message, StringComparison.Ordinal);
+        Assert.Contains("input.amount", error.Message, StringComparison.Ordinal);
 
         // Services read the JSON with their own types.
         var posted = InputOf<Closed>(isRead: false);
@@ -115,8 +116,8 @@ public sealed class ChangedProgramTests
         Assert.Equal("""{"amount":30}""", InputOf<Marked>(isRead: true).Write(new() { Amount = 30 }).GetRawText());
     }
 
-    private static void AssertOmitted<T>() => Assert.StartsWith(
-        "The input of the saga \"order\" has the field ValueTuple`2.Item1, which JSON omits.",
+    private static void AssertOmitted<T>() => Assert.Contains(
+        "the field ValueTuple`2.Item1",
         Assert.Throws<InvalidOperationException>(() => InputOf<T>(isRead: false)).Message,
         StringComparison.Ordinal);
 

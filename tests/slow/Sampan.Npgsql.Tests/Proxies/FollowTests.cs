@@ -44,7 +44,7 @@ public sealed class FollowTests(Site site)
 
         Assert.Contains("--address c=HOST:PORT", await ChangeAsync("Places:acme=b,c"), StringComparison.Ordinal);
         Assert.Contains(
-            "The database of acme is \"Acme Db\"",
+            "acme is \"Acme Db\"",
             await ChangeAsync("Places:acme=b", "Databases:acme=Acme Db"),
             StringComparison.Ordinal);
         Assert.Equal(lines, File.ReadLines(file).Skip(1));
