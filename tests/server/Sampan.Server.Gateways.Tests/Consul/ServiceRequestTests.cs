@@ -149,11 +149,12 @@ public sealed class ServiceRequestTests
     [InlineData("10", null)]
     [InlineData("s", null)]
     [InlineData("-1s", null)]
-    [InlineData("1d", null)]
+    [InlineData("-00:00:01", null)]
+    [InlineData("1M", null)]
     [InlineData("1..5s", null)]
     [InlineData("9999999h", null)]
     public void Durations_have_the_form_of_Go(string text, int? milliseconds) =>
-        Assert.Equal(milliseconds, GoDuration.Read(text)?.TotalMilliseconds);
+        Assert.Equal(milliseconds, ConsulRequest.ParseDuration(text)?.TotalMilliseconds);
 
     private static ConsulService Read(string json) =>
         ServiceRequests.ReadService(ConsulFields.Parse(Encoding.UTF8.GetBytes(json)), "10.0.0.7");

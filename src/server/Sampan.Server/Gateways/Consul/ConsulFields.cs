@@ -60,8 +60,9 @@ internal sealed class ConsulFields
     public TimeSpan? Duration(string name) => Take(name) is not { } value ? null
         : value.ValueKind == JsonValueKind.Number && value.TryGetInt64(out var nanoseconds) && nanoseconds > 0
             ? TimeSpan.FromMicroseconds(nanoseconds / 1000.0)
-        : value.ValueKind == JsonValueKind.String && GoDuration.Read($"{value.GetString()}") is { } duration ? duration
-        : throw Wrong(name, value, GoDuration.Rule);
+        : value.ValueKind == JsonValueKind.String && ConsulRequest.ParseDuration($"{value.GetString()}") is { } time
+            ? time
+        : throw Wrong(name, value, ConsulRequest.DurationRule);
 
     /// <summary>
     /// Takes a duration as <see cref="Duration"/> does, except that a number below 1,000 has seconds: clients mean

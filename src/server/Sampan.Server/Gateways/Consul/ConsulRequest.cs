@@ -3,6 +3,7 @@ using System.Globalization;
 using System.Net;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
+using Sampan.Base;
 
 namespace Sampan.Server.Gateways.Consul;
 
@@ -11,6 +12,9 @@ internal sealed class ConsulRequest
 {
     /// <summary>The beginning of all paths.</summary>
     public const string Prefix = "/v1/";
+
+    /// <summary>What a duration must be, for messages.</summary>
+    public const string DurationRule = "a duration, such as 10s or 1m30s";
 
     private const string Filter = "filter";
 
@@ -102,9 +106,13 @@ internal sealed class ConsulRequest
         : ulong.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var number) ? number
         : throw Wrong($"{name} is '{text}'; it must be a number.");
 
+    /// <summary>Parses a duration. Returns null if the text is none, is negative, or is longer than a year.</summary>
+    public static TimeSpan? ParseDuration(string text) =>
+        Quantities.ParseDuration(text) is { Ticks: >= 0 and <= 365 * TimeSpan.TicksPerDay } duration ? duration : null;
+
     /// <summary>Returns a duration; null if it is not given.</summary>
     public TimeSpan? Duration(string name) => Text(name) is not { Length: > 0 } text ? null
-        : GoDuration.Read(text) ?? throw Wrong($"{name} is '{text}'; it must be {GoDuration.Rule}.");
+        : ParseDuration(text) ?? throw Wrong($"{name} is '{text}'; it must be {DurationRule}.");
 
     /// <summary>Reads the body.</summary>
     /// <param name="bytesMax">The largest size.</param>

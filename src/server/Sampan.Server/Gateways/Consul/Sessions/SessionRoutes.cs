@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Text.Json.Nodes;
 using Microsoft.AspNetCore.Http;
 using Sampan.Server.Gateways.Consul.Queries;
@@ -104,9 +105,11 @@ internal sealed class SessionRoutes(SessionStore store, ClientAddresses clients,
         ["ID"] = id,
         ["Name"] = stored.Session.Name,
         ["Node"] = stored.Session.Node,
-        ["LockDelay"] = GoDuration.NanosecondsOf(stored.Session.LockDelay),
+        ["LockDelay"] = stored.Session.LockDelay.Ticks * TimeSpan.NanosecondsPerTick,
         ["Behavior"] = stored.Session.Behavior,
-        ["TTL"] = stored.Session.Ttl is { } ttl ? GoDuration.Write(ttl) : string.Empty,
+        ["TTL"] = stored.Session.Ttl is { } ttl
+            ? string.Create(CultureInfo.InvariantCulture, $"{ttl.TotalSeconds:0.###}s")
+            : string.Empty,
         ["NodeChecks"] = new JsonArray(NodeCheck),
         ["ServiceChecks"] = null,
         ["CreateIndex"] = stored.Key.CreateRevision,
