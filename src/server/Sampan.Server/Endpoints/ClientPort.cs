@@ -75,11 +75,7 @@ internal static class ClientPort
             HasClientNames = options.AreCertificatesUsers,
             RefusalTrailers = new FailedCall(ClientLimits.Refuse(string.Empty)).Trailers,
         };
-        if (page is not null)
-        {
-            app.Use(next => http => page.InvokeAsync(http, next));
-        }
-
+        page?.AddTo(app);
         app.UseGrpc(services, memory.Fit(calls), time, health, GatewayOf(member, page), member.Responses);
         app.Run(answerHttp);
         return app;

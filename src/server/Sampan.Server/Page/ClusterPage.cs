@@ -1,5 +1,7 @@
-using System.Collections.Frozen;
+using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.StaticFiles;
+using Microsoft.Extensions.FileProviders;
 
 namespace Sampan.Server.Page;
 
@@ -11,19 +13,50 @@ internal sealed class ClusterPage(PageOrigins origins, ConsoleRequests requests)
 {
     private const string Root = "/ui";
 
-    private static readonly FrozenDictionary<string, (string Type, byte[] Content)> _files = ReadFiles();
+    private static readonly EmbeddedFileProvider _files =
+        new(typeof(ClusterPage).Assembly, typeof(ClusterPage).Namespace);
 
-    /// <summary>Answers a request for the page, and passes all others to the next middleware.</summary>
-    public Task InvokeAsync(HttpContext http, RequestDelegate next)
+    /// <summary>Adds middleware that answers the requests for the page, and passes on all others.</summary>
+    public void AddTo(IApplicationBuilder app)
     {
-        var path = http.Request.Path;
-        if (path.StartsWithSegments(Root, StringComparison.Ordinal, out var file)
-            && path.Value is not ConsoleRequests.StatePath)
+        app.MapWhen(IsForFile, files => files
+            .Use(next => http => FindFileAsync(http, next))
+            .UseStaticFiles(new StaticFileOptions
+            {
+                RequestPath = Root,
+                FileProvider = _files,
+                OnPrepareResponseAsync = ProtectAsync,
+            }));
+        app.Use(next => http => http.Request.Headers.Origin.Count > 0 ? AllowAsync(http, next) : PassAsync(http, next));
+    }
+
+    private static bool IsForFile(HttpContext http) =>
+        http.Request.Path.StartsWithSegments(Root, StringComparison.Ordinal)
+        && http.Request.Path.Value is not ConsoleRequests.StatePath;
+
+    private static Task FindFileAsync(HttpContext http, RequestDelegate next)
+    {
+        var request = http.Request;
+        if (request.Path.Value is Root)
         {
-            return AnswerAsync(http, file);
+            // UseDefaultFiles would redirect to an absolute URL, which is wrong behind a proxy.
+            http.Response.Redirect($"{Root}/", permanent: false, preserveMethod: true);
+            return Task.CompletedTask;
         }
 
-        return http.Request.Headers.Origin.Count > 0 ? AllowAsync(http, next) : PassAsync(http, next);
+        if (!HttpMethods.IsGet(request.Method) && !HttpMethods.IsHead(request.Method))
+        {
+            http.Response.Headers.Allow = HttpMethods.Get;
+            http.Response.StatusCode = StatusCodes.Status405MethodNotAllowed;
+            return Task.CompletedTask;
+        }
+
+        if (request.Path.Value is $"{Root}/")
+        {
+            request.Path = $"{Root}/page.html";
+        }
+
+        return next(http);
     }
 
     private Task PassAsync(HttpContext http, RequestDelegate next) =>
@@ -53,38 +86,15 @@ internal sealed class ClusterPage(PageOrigins origins, ConsoleRequests requests)
         await PassAsync(http, next).ConfigureAwait(false);
     }
 
-    private async Task AnswerAsync(HttpContext http, PathString path)
+    private async Task ProtectAsync(StaticFileResponseContext file)
     {
-        var (request, response) = (http.Request, http.Response);
-        if (!path.HasValue)
-        {
-            response.Redirect($"{Root}/", permanent: false, preserveMethod: true);
-            return;
-        }
+        var headers = file.Context.Response.Headers;
 
-        if (!_files.TryGetValue(path.Value, out var file))
-        {
-            response.StatusCode = StatusCodes.Status404NotFound;
-            return;
-        }
-
-        if (!HttpMethods.IsGet(request.Method) && !HttpMethods.IsHead(request.Method))
-        {
-            response.Headers.Allow = HttpMethods.Get;
-            response.StatusCode = StatusCodes.Status405MethodNotAllowed;
-            return;
-        }
-
-        response.ContentType = file.Type;
-        response.ContentLength = file.Content.Length;
-        response.Headers.CacheControl = "no-cache";
-        response.Headers.XContentTypeOptions = "nosniff";
-        response.Headers["Referrer-Policy"] = "no-referrer";
-        response.Headers.ContentSecurityPolicy = PolicyOf(await origins.GetClientUrlsAsync().ConfigureAwait(false));
-        if (HttpMethods.IsGet(request.Method))
-        {
-            await response.Body.WriteAsync(file.Content, http.RequestAborted).ConfigureAwait(false);
-        }
+        // The ETag has only the file's time and length, which two versions of Sampan can share.
+        headers.CacheControl = "no-store";
+        headers.XContentTypeOptions = "nosniff";
+        headers["Referrer-Policy"] = "no-referrer";
+        headers.ContentSecurityPolicy = PolicyOf(await origins.GetClientUrlsAsync().ConfigureAwait(false));
     }
 
     // The page can only run its own script, and only connect to the members. It cannot insert HTML from texts.
@@ -97,34 +107,5 @@ internal sealed class ClusterPage(PageOrigins origins, ConsoleRequests requests)
         return $"default-src 'self'; connect-src 'self' {string.Join(' ', addresses)}; "
             + "img-src 'self' data:; base-uri 'none'; form-action 'none'; frame-ancestors 'none'; "
             + "require-trusted-types-for 'script'";
-    }
-
-    private static FrozenDictionary<string, (string Type, byte[] Content)> ReadFiles()
-    {
-        var prefix = $"{typeof(ClusterPage).Namespace}.";
-        return typeof(ClusterPage).Assembly.GetManifestResourceNames()
-            .Where(resource => resource.StartsWith(prefix, StringComparison.Ordinal))
-            .Select(resource => resource[prefix.Length..])
-            .ToFrozenDictionary(
-                name => name is "page.html" ? "/" : $"/{name}",
-                name => (TypeOf(name), Read(name)),
-                StringComparer.Ordinal);
-    }
-
-    private static string TypeOf(string name) => Path.GetExtension(name) switch
-    {
-        ".html" => "text/html; charset=utf-8",
-        ".css" => "text/css; charset=utf-8",
-        ".js" => "text/javascript; charset=utf-8",
-        _ => "image/svg+xml",
-    };
-
-    private static byte[] Read(string name)
-    {
-        using var stream = typeof(ClusterPage).Assembly.GetManifestResourceStream(typeof(ClusterPage), name)
-            ?? throw new InvalidOperationException($"The program lacks its file {name}.");
-        var content = new byte[stream.Length];
-        stream.ReadExactly(content);
-        return content;
     }
 }
