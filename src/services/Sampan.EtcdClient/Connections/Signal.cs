@@ -1,28 +1,14 @@
+using System.Threading.Channels;
+
 namespace Sampan.Connections;
 
-/// <summary>Wakes a loop. Several signals before it waits count as one.</summary>
-/// <param name="time">The clock.</param>
-/// <param name="continuations">
-/// How the loop continues. In the simulator, that is on the thread of the caller, and not on the thread pool.
-/// </param>
-internal sealed class Signal(
-    TimeProvider time, TaskCreationOptions continuations = TaskCreationOptions.RunContinuationsAsynchronously)
+/// <summary>Wakes a loop. Several signals before it waits count as one. Any thread.</summary>
+internal sealed class Signal(TimeProvider time)
 {
-    // Guards _next.
-    private readonly Lock _gate = new();
-    private TaskCompletionSource _next = new(continuations);
+    private readonly Channel<bool> _channel = Channel.CreateBounded<bool>(1);
 
     /// <summary>Wakes the loop, now or when it waits next.</summary>
-    public void Set()
-    {
-        TaskCompletionSource next;
-        lock (_gate)
-        {
-            next = _next;
-        }
-
-        next.TrySetResult();
-    }
+    public void Set() => _channel.Writer.TryWrite(true);
 
     /// <summary>Waits for a signal.</summary>
     public Task WaitAsync(CancellationToken cancellation) => WaitAsync(Timeout.InfiniteTimeSpan, cancellation);
@@ -30,17 +16,13 @@ internal sealed class Signal(
     /// <summary>Waits for a signal, but no longer than the limit.</summary>
     public async Task WaitAsync(TimeSpan limit, CancellationToken cancellation)
     {
-        Task next;
-        lock (_gate)
-        {
-            next = _next.Task;
-        }
+        using var waiting = new CancellationTokenSource();
+        Task signaled = _channel.Reader.WaitToReadAsync(waiting.Token).AsTask();
+        await signaled.WaitAsync(limit, time, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
-        await next.WaitAsync(limit, time, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        // Otherwise, the channel would keep each wait that has timed out until the next signal.
+        waiting.Cancel();
         cancellation.ThrowIfCancellationRequested();
-        lock (_gate)
-        {
-            _next = _next.Task.IsCompleted ? new TaskCompletionSource(continuations) : _next;
-        }
+        _channel.Reader.TryRead(out _);
     }
 }
