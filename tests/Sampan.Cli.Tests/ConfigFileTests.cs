@@ -46,11 +46,9 @@ public sealed class ConfigFileTests : IDisposable
     [Theory]
     [InlineData("utf-8", false)]
     [InlineData("utf-8", true)]
-    [InlineData("utf-16", false)]
     [InlineData("utf-16", true)]
-    [InlineData("utf-16BE", false)]
     [InlineData("utf-16BE", true)]
-    public async Task A_file_to_import_can_have_any_encoding_of_unicode(string encoding, bool hasMark)
+    public async Task A_file_to_import_is_in_utf8_or_has_a_byte_order_mark(string encoding, bool hasMark)
     {
         var path = Path.Combine(_folder, "shop.json");
         const string Text = "{\r\n  // \u4e2d\u6587\r\n  \"Greeting\": \"\u4f60\u597d\",\r\n}\r\n";
@@ -65,7 +63,7 @@ public sealed class ConfigFileTests : IDisposable
         var path = Path.Combine(_folder, "shop.json");
         await File.WriteAllBytesAsync(path, [.. "{\n\"Greeting\": \""u8, 0xC4, 0xE3, 0xBA, 0xC3, .. "\"}"u8]);
         Assert.Equal(
-            $"{path} is neither UTF-8 nor UTF-16 (line 2); save it as UTF-8.",
+            $"{path}: line 2 is not valid UTF-8; save the file as UTF-8.",
             Record.Exception(() => ConfigFile.Read(path).Values)?.Message);
     }
 

@@ -122,7 +122,7 @@ public sealed class ConfigSecretTests(SharedClusters clusters) : IAsyncLifetime
     {
         await RunAsync("readers add orders ~/orders.pub");
         Assert.Matches("^sampan: The value of Pin is empty;", await SetAsync([(byte)'\n'], code: 1));
-        Assert.Matches("is not UTF-8 or UTF-16 text;", await SetAsync([0xFF, 0xFF], code: 1));
+        Assert.Matches("is not UTF-8 text;", await SetAsync([0xFF, 0xFF], code: 1));
         Assert.Matches("a secret may have 65536 bytes.", await SetAsync(new byte[1 << 20], code: 1));
 
         // The question has no line break, so the shell waits for its end before it types.

@@ -1,6 +1,6 @@
 using Sampan.Documents;
+using Sampan.Io;
 using Sampan.Operations.Documents;
-using Sampan.Server;
 
 namespace Sampan.Cli.Config;
 

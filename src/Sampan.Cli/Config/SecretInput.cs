@@ -1,6 +1,6 @@
 using System.Text;
+using Sampan.Io;
 using Sampan.Secrets;
-using Sampan.Server;
 
 namespace Sampan.Cli.Config;
 
@@ -37,7 +37,7 @@ internal static class SecretInput
         catch (InvalidDataException)
         {
             throw new SecretException(
-                $"The value of {name} is not UTF-8 or UTF-16 text; encode binary data as Base64.");
+                $"The value of {name} is not UTF-8 text; save text as UTF-8, and encode binary data as Base64.");
         }
         catch (IOException exception)
         {

@@ -100,7 +100,7 @@ internal sealed class KeyFile : IDisposable
         (Keys, IsComplete, _expiry) = (0, false, null);
         for (_line = 1; lines.Read() is { } line; _line++)
         {
-            CheckText(line);
+            CheckText(lines, line);
             if (line.Contains(KeyLine.Separator, StringComparison.Ordinal))
             {
                 var (key, value) = ParseKey(line, lines.HasLineBreak);
@@ -127,16 +127,16 @@ internal sealed class KeyFile : IDisposable
 
     private static string Text(long number) => number.ToString("N0", CultureInfo.InvariantCulture);
 
-    private void CheckText(string line)
+    private void CheckText(LineReader lines, string line)
     {
         if (line.Length > LineLengthMax)
         {
             throw Refuse($"is too long: a key can have {Text(KeyBytesMax)} bytes, and a value {Text(ValueBytesMax)}");
         }
 
-        if (!LineReader.IsText(line))
+        if (lines.FindProblem(line) is { } problem)
         {
-            throw Refuse(@"is not valid UTF-8: convert the file, or write other bytes as \xfc");
+            throw Refuse($@"{problem}; save the file as UTF-8, or write other bytes as \xfc");
         }
     }
 

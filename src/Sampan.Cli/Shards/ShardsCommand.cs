@@ -2,8 +2,8 @@ using System.CommandLine;
 using Sampan.Cli.Commands;
 using Sampan.Cli.Connections;
 using Sampan.Documents;
+using Sampan.Io;
 using Sampan.Npgsql.Moves;
-using Sampan.Server;
 using Sampan.Sharding;
 using Sampan.Sharding.Administration;
 

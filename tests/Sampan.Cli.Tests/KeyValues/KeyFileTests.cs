@@ -62,7 +62,7 @@ public sealed class KeyFileTests : IDisposable
 
     [Theory]
     [InlineData("a\t1\nM\u00fcller\t1\n# 2 keys\n", "line 2 is not valid UTF-8")]
-    [InlineData("a\0\t\01\0\n\0", "line 1 is not valid UTF-8")]
+    [InlineData("a\0\t\01\0\n\0", "line 1 has NUL characters")]
     [InlineData("price/1\t100\nprice/2\t125", "line 2 has no line break")]
     [InlineData("a\t1\n# 2 keys\n", "line 2 is neither a key")]
     [InlineData("a\t\\x1\n", "line 1 is neither a key")]

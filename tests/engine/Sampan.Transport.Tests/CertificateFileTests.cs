@@ -62,7 +62,7 @@ public sealed class CertificateFileTests : IDisposable
         File.WriteAllText(_files.KeyPath, key.ExportPkcs8PrivateKeyPem());
         File.WriteAllText(_files.AuthorityPath, $"{other.Pem}{_stores.Authority.Pem}");
         foreach (var chain in (string[])[
-            $"{own}{middle.Pem}", $"{own}\n{middle.Pem}\n{_stores.Authority.Pem}", $"{middle.Pem}\uFEFF{own}"])
+            $"{own}{middle.Pem}", $"{own}\n{middle.Pem}\n{_stores.Authority.Pem}", $"{middle.Pem}\n\uFEFF{own}"])
         {
             File.WriteAllText(_files.CertificatePath, chain);
             Open();
@@ -84,6 +84,8 @@ public sealed class CertificateFileTests : IDisposable
         AssertRefused($"{_files.CertificatePath} contains an incomplete certificate");
         File.WriteAllText(_files.CertificatePath, key);
         AssertRefused($"{_files.CertificatePath} contains no certificate in PEM format");
+        File.WriteAllBytes(_files.CertificatePath, Encoding.Unicode.GetBytes(certificate));
+        AssertRefused($"{_files.CertificatePath}: line 1 has NUL characters");
         File.WriteAllText(_files.CertificatePath, certificate);
         using var other = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         File.WriteAllText(_files.KeyPath, other.ExportPkcs8PrivateKeyPem());

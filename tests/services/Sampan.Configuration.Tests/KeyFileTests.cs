@@ -15,11 +15,7 @@ public sealed class KeyFileTests : IDisposable
     [Fact]
     public void Both_formats_work_in_each_encoding_with_the_line_ends_of_Windows()
     {
-        Encoding[] encodings =
-        [
-            Encoding.ASCII, Encoding.UTF8, Encoding.Unicode, Encoding.BigEndianUnicode,
-            new UnicodeEncoding(bigEndian: false, byteOrderMark: false),
-        ];
+        Encoding[] encodings = [Encoding.ASCII, Encoding.UTF8, Encoding.Unicode, Encoding.BigEndianUnicode];
         foreach (var encoding in encodings)
         {
             foreach (var pem in new[] { _key.ExportPkcs8PrivateKeyPem(), _key.ExportRSAPrivateKeyPem() })
@@ -63,6 +59,8 @@ public sealed class KeyFileTests : IDisposable
         }
 
         Refused("is a private key, but a public key is needed;", () => SecretReader.Load(Save(pem)));
+        var unmarked = new UnicodeEncoding(bigEndian: false, byteOrderMark: false);
+        Refused("UTF-16 without a byte order mark", () => PrivateKey.Load(Save(pem, unmarked)));
         Refused("is a directory.", () => PrivateKey.Load(_folder));
         Refused("does not exist.", () => PrivateKey.Load(Path.Combine(_folder, "none")));
         Refused("is the key itself.", () => PrivateKey.Load(pem));

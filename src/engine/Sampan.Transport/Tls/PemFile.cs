@@ -1,11 +1,12 @@
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using Sampan.Io;
 
 namespace Sampan.Transport.Tls;
 
 /// <summary>
-/// Reads PEM files as people and tools save them: with any line ends, byte order marks, and text around the blocks. All
-/// functions throw <see cref="InvalidDataException"/> with a sentence that names the file, and never its content.
+/// Reads PEM files as people and tools save them: with any line ends, and text around the blocks. All functions throw
+/// <see cref="InvalidDataException"/> with a sentence that names the file, and never its content.
 /// </summary>
 internal static class PemFile
 {
@@ -13,14 +14,18 @@ internal static class PemFile
     private const string CertificateLabel = "CERTIFICATE";
     private const string KeyLabel = "PRIVATE KEY";
 
-    /// <summary>Returns the text of a file in UTF-8, or in UTF-16 with a byte order mark.</summary>
-    public static string Decode(byte[] bytes)
+    /// <summary>Returns the text of a file.</summary>
+    public static string Decode(TlsFile file, byte[] bytes)
     {
-        using var reader = new StreamReader(new MemoryStream(bytes));
-        // Files that were joined can have a byte order mark in the middle, or no line end between two blocks.
-        return reader.ReadToEnd()
-            .Replace("\uFEFF", string.Empty, StringComparison.Ordinal)
-            .Replace(Begin, $"\n{Begin}", StringComparison.Ordinal);
+        try
+        {
+            // A block must begin after white space, which files that were joined can lack.
+            return TextFile.Decode(bytes, $"{file}").Replace(Begin, $"\n{Begin}", StringComparison.Ordinal);
+        }
+        catch (InvalidDataException exception)
+        {
+            throw new InvalidDataException($"{exception.Message} The file must be in PEM format", exception);
+        }
     }
 
     /// <summary>Returns the certificates of a file, at least one.</summary>

@@ -22,7 +22,9 @@ internal sealed class RevocationList
     {
         try
         {
-            var text = PemFile.Decode(bytes);
+            // DER is binary, and begins with the tag of a sequence.
+            var isDer = bytes is [0x30, ..] && bytes.AsSpan().IndexOf("-----BEGIN "u8) < 0;
+            var text = isDer ? string.Empty : PemFile.Decode(file, bytes);
             var count = 0;
             var rest = text.AsSpan();
             while (PemEncoding.TryFind(rest, out var fields))

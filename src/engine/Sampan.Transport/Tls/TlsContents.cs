@@ -40,7 +40,7 @@ internal sealed class TlsContents
     public byte[] BytesOf(TlsFile file) => _bytes[file.Path];
 
     /// <summary>The text of a PEM file, ready for a parser.</summary>
-    public string TextOf(TlsFile file) => PemFile.Decode(_bytes[file.Path]);
+    public string TextOf(TlsFile file) => PemFile.Decode(file, _bytes[file.Path]);
 
     private static byte[] Read(TlsFile file)
     {

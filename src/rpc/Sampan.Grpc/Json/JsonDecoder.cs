@@ -35,7 +35,10 @@ internal ref struct JsonDecoder
     /// <exception cref="GrpcException">The text is not JSON, or has a wrong value for a field.</exception>
     public static ReadOnlyMemory<byte> Decode(JsonMessage type, in ReadOnlySequence<byte> json, int bytesMax)
     {
-        var text = JsonText.Trim(json);
+        var start = new SequenceReader<byte>(json);
+        start.IsNext(Encoding.UTF8.Preamble, advancePast: true);
+        start.AdvancePastAny(" \t\r\n"u8);
+        var text = start.UnreadSequence;
         var message = new MessageBuffer(bytesMax);
         if (text.IsEmpty)
         {
@@ -53,7 +56,9 @@ internal ref struct JsonDecoder
         }
         catch (JsonException exception)
         {
-            throw Wrong($"the request is not valid JSON: {exception.Message}");
+            throw Wrong(text.PositionOf((byte)0) is null
+                ? $"the request is not valid JSON: {exception.Message}"
+                : "the request has NUL characters, like binary data or UTF-16; JSON must be in UTF-8");
         }
 
         return message.Written;
@@ -155,12 +160,12 @@ internal ref struct JsonDecoder
         }
 
         var bytesMax = _reader.HasValueSequence ? checked((int)_reader.ValueSequence.Length) : _reader.ValueSpan.Length;
-        var text = _message.GetSpan(bytesMax + JsonText.PaddingMax);
+        var text = _message.GetSpan(bytesMax + JsonBase64.PaddingMax);
         try
         {
             var length = _reader.CopyString(text);
             _message.Advance(field.Type != FieldType.Bytes ? length
-                : JsonText.TryDecodeBase64(text, length, out var decoded) ? decoded
+                : JsonBase64.TryDecode(text, length, out var decoded) ? decoded
                 : throw Wrong($"{field.Name} is not base64, in which JSON has keys and values: foo is \"Zm9v\""));
         }
         catch (InvalidOperationException)

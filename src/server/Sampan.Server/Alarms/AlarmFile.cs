@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Logging;
+using Sampan.Io;
 using Sampan.Receivers;
 using Sampan.Server.Health;
 

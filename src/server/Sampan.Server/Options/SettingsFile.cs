@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Sampan.Io;
 
 namespace Sampan.Server.Options;
 

@@ -1,5 +1,6 @@
 using Sampan.Base;
 using Sampan.Etcd.Machine.Users;
+using Sampan.Io;
 using Sampan.Server.Discovery;
 
 namespace Sampan.Server.Users;

@@ -1,5 +1,5 @@
 using System.Security.Cryptography;
-using System.Text;
+using Sampan.Io;
 
 namespace Sampan.Secrets;
 
@@ -96,13 +96,11 @@ internal static class KeyFile
 
         try
         {
-            // The file's length is not used, because a pipe does not have one.
-            using var file = new FileStream(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite, bufferSize: 0);
-            var bytes = new byte[BytesMax];
-            var count = file.ReadAtLeast(bytes, BytesMax, throwOnEndOfStream: false);
-
-            // PEM is ASCII. Without the other bytes, UTF-8 and UTF-16 with or without a byte order mark are the same.
-            return Encoding.ASCII.GetString([.. bytes.Take(count).Where(one => one is > 0 and < 0x80)]);
+            return TextFile.Read(path, BytesMax);
+        }
+        catch (InvalidDataException exception)
+        {
+            throw new SecretException($"{exception.Message} A key file must be in PEM format.");
         }
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
         {

@@ -415,7 +415,7 @@ public sealed class SettingsTests : IDisposable
     [InlineData("[]", "settings.json", "must hold settings")]
     [InlineData("", "settings.json", "is empty; a settings file holds lines like 'name: a'.")]
     [InlineData(" \r\n", "settings.json", "is empty;")]
-    [InlineData("name: a\0", "settings.json", "is not a text file.")]
+    [InlineData("name: a\0", "settings.json", "line 1 has NUL characters")]
     [InlineData("name: a\nname: b", "name in ", "is given twice.")]
     [InlineData("names: a", "names in ", "there is no such setting")]
     [InlineData("name: [a]", "name in ", "must be a string or a number")]
@@ -515,17 +515,14 @@ public sealed class SettingsTests : IDisposable
     [InlineData("utf-8")]
     [InlineData("utf-16")]
     [InlineData("utf-16BE")]
-    public void A_file_is_read_in_every_encoding_of_unicode(string name)
+    public void A_file_is_read_in_the_encoding_of_its_byte_order_mark(string name)
     {
         var encoding = System.Text.Encoding.GetEncoding(name);
         var path = Path.Combine(_folder, "settings.yml");
         foreach (var text in (string[])["name: m\u00FCnchen\r\n", "{ \"name\": \"m\u00FCnchen\" }"])
         {
-            foreach (var preamble in (byte[][])[encoding.GetPreamble(), []])
-            {
-                System.IO.File.WriteAllBytes(path, [.. preamble, .. encoding.GetBytes(text)]);
-                Assert.Equal("m\u00FCnchen", Gather([], [], path)["name"]);
-            }
+            System.IO.File.WriteAllText(path, text, encoding);
+            Assert.Equal("m\u00FCnchen", Gather([], [], path)["name"]);
         }
     }
 
@@ -535,7 +532,7 @@ public sealed class SettingsTests : IDisposable
         var path = Path.Combine(_folder, "settings.yml");
         System.IO.File.WriteAllBytes(path, System.Text.Encoding.Latin1.GetBytes("data-dir: d\nname: m\u00FCnchen"));
         var thrown = Assert.Throws<SettingException>(() => Gather([], [], path));
-        Assert.Equal($"{path} is neither UTF-8 nor UTF-16 (line 2); save it as UTF-8.", thrown.Message);
+        Assert.Equal($"{path}: line 2 is not valid UTF-8; save the file as UTF-8.", thrown.Message);
     }
 
     /// <summary>
