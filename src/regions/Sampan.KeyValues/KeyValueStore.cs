@@ -407,7 +407,7 @@ public sealed class KeyValueStore
     /// <param name="function">Reads and writes through the transaction that it gets.</param>
     /// <param name="timeLimit">
     /// The time for all runs; by default, the request timeout. Afterwards, a <see cref="RaftException"/> names the key
-    /// of the last conflict.
+    /// of the last conflict. The limit does not interrupt a commit, which has the request timeout like any write.
     /// </param>
     /// <param name="cancellation">Ends the wait. A transaction that has begun to commit can still take effect.</param>
     public Task<TResult> TransactAsync<TResult>(

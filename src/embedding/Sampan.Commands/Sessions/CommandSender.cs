@@ -40,7 +40,8 @@ internal sealed class CommandSender
     public async ValueTask<ReadOnlyMemory<byte>> SendAsync(
         Memory<byte> command, ulong? term, CancellationToken cancellation)
     {
-        while (true)
+        // Each round uses another session, and begins only if the earlier rounds certainly had no effect.
+        for (var begin = _retries.Time.GetTimestamp(); ; RequireTime(begin))
         {
             var opening = Current();
             var session = opening.IsCompletedSuccessfully
@@ -84,6 +85,17 @@ internal sealed class CommandSender
                 attempts.End();
                 session.End(position.Sequence);
             }
+        }
+    }
+
+    private void RequireTime(long begin)
+    {
+        if (_retries.Time.GetElapsedTime(begin) >= _retries.RequestTimeout)
+        {
+            throw new RaftException(
+                RaftErrorCode.TimedOut,
+                RequestOutcome.NotApplied,
+                $"no success within {_retries.RequestTimeout}: the sessions of this caller have expired or were full");
         }
     }
 

@@ -55,6 +55,7 @@ internal sealed class RegionRouter
     /// <param name="consistency">How routes are read. A local read must not need a majority for them.</param>
     /// <param name="cancellation">Ends the wait, not the request.</param>
     /// <param name="range">A range that begins with the key. If only its beginning moves, the result says so.</param>
+    /// <param name="writeBegin">When the write began, if the request is a part of one. They share the time.</param>
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     public async ValueTask<RegionResult> SendAsync<TRequest>(
         ReadOnlyMemory<byte> key,
@@ -62,7 +63,8 @@ internal sealed class RegionRouter
         Func<RegionClient, TRequest, CancellationToken, ValueTask<RegionResult>> send,
         ReadConsistency consistency,
         CancellationToken cancellation,
-        KeyRange? range = null)
+        KeyRange? range = null,
+        long? writeBegin = null)
     {
         var region = Find(key.Span) ?? await ReadOwnerAsync(key, consistency, cancellation).ConfigureAwait(false)
             ?? RegionNumber.ToGroup(RegionNumber.First);
@@ -85,17 +87,17 @@ internal sealed class RegionRouter
 
                 if (result.Intent?.Key is { } busy)
                 {
-                    RequireTime(begin, busy);
+                    RequireTime(writeBegin ?? begin, busy);
                 }
 
-                await WaitAsync(key, begin, delay, cancellation).ConfigureAwait(false);
+                await WaitAsync(key, begin, delay, cancellation, writeBegin).ConfigureAwait(false);
                 region = await FindNextAsync(key, region, report, consistency, cancellation).ConfigureAwait(false);
             }
             catch (RaftException exception) when (exception.Outcome == RequestOutcome.NotApplied
                 && exception is { Code: RaftErrorCode.UnknownGroup, IsFinal: true })
             {
                 // The region was lost with its majority or by a restore, and others have its keys now.
-                await WaitAsync(key, begin, delay, cancellation).ConfigureAwait(false);
+                await WaitAsync(key, begin, delay, cancellation, writeBegin).ConfigureAwait(false);
                 region = await ReadOwnerAsync(key, consistency, cancellation).ConfigureAwait(false) ?? region;
             }
             catch (RaftException exception)
@@ -112,20 +114,23 @@ internal sealed class RegionRouter
     }
 
     /// <summary>Sends a write to one region. The result is <c>NotHere</c> if its keys are in several.</summary>
-    public ValueTask<RegionResult> WriteAsync(WriteOperation[] writes, CancellationToken cancellation) =>
+    public ValueTask<RegionResult> WriteAsync(
+        WriteOperation[] writes, CancellationToken cancellation, long? writeBegin = null) =>
         Unsettled.SettleAsync(writes, cancellation) is { IsCompletedSuccessfully: false } settling
-            ? SendAfterAsync(settling, writes, cancellation)
-            : SendAsync(writes, cancellation);
+            ? SendAfterAsync(settling, writes, writeBegin, cancellation)
+            : SendAsync(writes, writeBegin, cancellation);
 
     /// <summary>Sends a step to one region. The result is <c>NotHere</c> if its keys are in several.</summary>
-    public ValueTask<RegionResult> SendAsync(TransactionStep step, CancellationToken cancellation = default) =>
+    public ValueTask<RegionResult> SendAsync(
+        TransactionStep step, long? writeBegin = null, CancellationToken cancellation = default) =>
         SendAsync(
             step.FirstKey,
             (Bytes: step.Encode(), step.Command),
             static (region, encoded, ended) => region.StepAsync(encoded.Bytes, encoded.Command, ended),
             ReadConsistency.Linearizable,
             cancellation,
-            step.Operations is [{ ReadsRange: true } first, ..] ? first.Keys : null);
+            step.Operations is [{ ReadsRange: true } first, ..] ? first.Keys : null,
+            writeBegin);
 
     /// <inheritdoc cref="RegionBatches.TryDefer"/>
     public bool TryDefer(TransactionStep step) =>
@@ -197,7 +202,9 @@ internal sealed class RegionRouter
     public static TimeSpan Next(TimeSpan delay) => Backoff.Next(delay, _shortestDelay, _longestDelay);
 
     /// <summary>Waits for keys that move. Throws a <see cref="RaftException"/> after the time limit.</summary>
-    public Task WaitAsync(ReadOnlyMemory<byte> key, long begin, TimeSpan delay, CancellationToken cancellation)
+    /// <remarks>The limit counts from <paramref name="writeBegin"/>, or else from <paramref name="begin"/>.</remarks>
+    public Task WaitAsync(
+        ReadOnlyMemory<byte> key, long begin, TimeSpan delay, CancellationToken cancellation, long? writeBegin = null)
     {
         lock (_gate)
         {
@@ -209,7 +216,7 @@ internal sealed class RegionRouter
             }
         }
 
-        if (_time.GetElapsedTime(begin) <= _requestTimeout)
+        if (_time.GetElapsedTime(writeBegin ?? begin) <= _requestTimeout)
         {
             return Task.Delay(delay, _time, cancellation);
         }
@@ -223,21 +230,24 @@ internal sealed class RegionRouter
     }
 
     private async ValueTask<RegionResult> SendAfterAsync(
-        Task settling, WriteOperation[] writes, CancellationToken cancellation)
+        Task settling, WriteOperation[] writes, long? writeBegin, CancellationToken cancellation)
     {
         await settling.ConfigureAwait(false);
-        return await SendAsync(writes, cancellation).ConfigureAwait(false);
+        return await SendAsync(writes, writeBegin, cancellation).ConfigureAwait(false);
     }
 
-    private ValueTask<RegionResult> SendAsync(WriteOperation[] writes, CancellationToken cancellation) =>
+    private ValueTask<RegionResult> SendAsync(
+        WriteOperation[] writes, long? writeBegin, CancellationToken cancellation) =>
         Array.Exists(writes, static write => write.NeedsStep)
-            ? SendAsync(new TransactionStep(TransactionStepKind.Write, id: 0) { Operations = writes }, cancellation)
+            ? SendAsync(
+                new TransactionStep(TransactionStepKind.Write, id: 0) { Operations = writes }, writeBegin, cancellation)
             : SendAsync(
                 writes[0].Key,
                 writes,
                 static (region, all, ended) => region.WriteAsync(all, ended),
                 ReadConsistency.Linearizable,
-                cancellation);
+                cancellation,
+                writeBegin: writeBegin);
 
     // A region that only delays a request reports a move to itself.
     private static bool IsCut(in KeyRange range, GroupId region, in RegionReport report) =>

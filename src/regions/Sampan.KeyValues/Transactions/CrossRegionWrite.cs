@@ -255,7 +255,7 @@ internal sealed class CrossRegionWrite(
         try
         {
             part.MayHaveEffect = step.Kind != TransactionStepKind.Probe;
-            part.Result = await coordinator.Router.SendAsync(step, CancellationToken.None).ConfigureAwait(false);
+            part.Result = await coordinator.Router.SendAsync(step, begin, CancellationToken.None).ConfigureAwait(false);
             part.MayHaveEffect &= step.Kind == TransactionStepKind.Prepare
                 ? part.Result.DeadlineTicks > 0
                 : part.Result.Status == RegionStatus.Done;

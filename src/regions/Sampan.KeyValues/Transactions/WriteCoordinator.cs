@@ -48,7 +48,7 @@ internal sealed class WriteCoordinator
     {
         var begin = Time.GetTimestamp();
         if (ranges.Divide().Count == 1
-            && await Router.WriteAsync(ranges.Writes, cancellation).ConfigureAwait(false)
+            && await Router.WriteAsync(ranges.Writes, cancellation, begin).ConfigureAwait(false)
                 is { Status: not RegionStatus.NotHere } result)
         {
             return result;
@@ -148,7 +148,7 @@ internal sealed class WriteCoordinator
             var parts = Router.Divide(writes, static write => write.Key);
             if (parts.Count == 1)
             {
-                result = await Router.WriteAsync(writes, cancellation).ConfigureAwait(false);
+                result = await Router.WriteAsync(writes, cancellation, begin).ConfigureAwait(false);
             }
             else
             {
