@@ -171,7 +171,7 @@ public sealed class SampanClient : IAsyncDisposable, IDisposable
             _requestTimeout,
             _time)
         { Together = SendTogether };
-        _members?.Start();
+        _members?.Start(Logger);
         return new KeyValueStore(directory, _requestTimeout, _time)
         {
             Activities = _activities,

@@ -1,6 +1,8 @@
+using Grpc.Core;
 using Grpc.Net.Client;
 using Sampan.Calls;
 using Sampan.Testing;
+using Sampan.TestSupport;
 using Sampan.Wire;
 
 namespace Sampan.Client.Tests;
@@ -33,6 +35,24 @@ public sealed class GroupRouteTests
         route.Answered(_endpoints[0], store: 1, leader: 1);
         Assert.Equal("http://b:1 http://d:1", string.Join(' ', members.Current.Select(one => one.Address)));
         Assert.Equal("http://b:1", route.Next([])?.Address);
+    }
+
+    [Fact]
+    public void Learning_continues_after_the_application_has_failed_to_configure_a_channel()
+    {
+        SynchronizationContext.SetSynchronizationContext(null);
+        var calls = 0;
+        var options = new SampanClientOptions { Channel = _ => Assert.NotEqual(0, calls++) };
+        var given = new StoreEndpoint("http://a:1", new ListingClient(), options.CreateHeaders());
+        using var members = new MemberAddresses([given], options, _time);
+        using var lines = new LogLines();
+
+        members.Start(lines);
+        Assert.Single(members.Current);
+        _time.Advance(TimeSpan.FromSeconds(15));
+
+        Assert.Equal(2, members.Current.Length);
+        Assert.Single(lines.All);
     }
 
     [Fact]
@@ -96,5 +116,16 @@ public sealed class GroupRouteTests
         }
 
         Assert.Equal(expected, string.Concat(tried.Select(endpoint => endpoint.Address["http://".Length])));
+    }
+
+    private sealed class ListingClient : Groups.GroupsClient
+    {
+        public override AsyncUnaryCall<AddressesResponse> AddressesAsync(
+            AddressesRequest request, CallOptions options) => new(
+            Task.FromResult(new AddressesResponse { Urls = { "http://a:1", "http://b:1" } }),
+            Task.FromResult(new Metadata()),
+            () => default,
+            () => [],
+            () => { });
     }
 }

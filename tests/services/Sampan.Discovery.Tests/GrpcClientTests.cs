@@ -3,8 +3,10 @@ using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Sampan.Balancing;
+using Sampan.Connections;
 using Sampan.Selection;
 using Sampan.TestClusters;
+using Sampan.TestSupport;
 using Sampan.TestSupport.Clocks;
 
 namespace Sampan.Discovery.Tests;
@@ -93,6 +95,33 @@ public sealed class GrpcClientTests(SharedClusters clusters) : IClassFixture<Sha
         var error = Assert.Throws<ArgumentException>(caller.GetRequiredService<PaymentsClient>);
         Assert.Contains($"\"{address}\"", error.Message, StringComparison.Ordinal);
         Assert.Contains("sampan:///payments", error.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_resolver_starts_again_after_an_unexpected_exception()
+    {
+        var cluster = await clusters.GetAsync(ServerKind.Sampan);
+        using var connection = new EtcdConnection(new EtcdClientOptions { Endpoints = [$"{cluster.Addresses[0]}"] });
+        using var lines = new LogLines();
+        var time = new EarlyTime();
+        await using var registry = new ServiceRegistry(connection, new SampanDiscoveryOptions(), time, lines);
+        using var resolver = new ServiceResolver(registry, "absent", "http", connectionsMax: 1);
+        var failed = new TaskCompletionSource();
+        var repeated = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        resolver.Start(_ =>
+        {
+            if (failed.TrySetResult())
+            {
+                throw new FormatException("a bug");
+            }
+
+            repeated.TrySetResult();
+        });
+
+        await lines.WhenAsync("resolver of absent").WaitAsync(TimeSpan.FromMinutes(1));
+        await Task.WhenAny(time.ElapseAsync(BackgroundLoops.FirstDelay), repeated.Task);
+        await repeated.Task;
     }
 
     [Fact]

@@ -22,6 +22,7 @@ public sealed class OutboxRelayTests : IOutboxSource, IDisposable
     private readonly ManualTime _time = new();
     private int _databases;
     private int _visits;
+    private bool _throwsOnce;
 
     IReadOnlyList<string> IOutboxSource.Names => [.. Enumerable.Range(0, _databases).Select(i => $"t{i}")];
 
@@ -95,6 +96,27 @@ public sealed class OutboxRelayTests : IOutboxSource, IDisposable
         Assert.DoesNotContain(log.All, line => line.Contains("does not have", StringComparison.Ordinal));
     }
 
+    [Fact]
+    public async Task A_watch_that_fails_unexpectedly_is_logged_and_starts_again()
+    {
+        await _database.OpenAsync();
+        var table = new OutboxTable(_database, transaction: null, default);
+        await table.Sql.ExecuteAsync(table.Dialect.CreateOutboxSql);
+        await table.Sql.ExecuteAsync($"insert into sampan_outbox (topic, message) values ('orders', '{Stored}')");
+        using var log = new LogLines();
+        var sent = new TaskCompletionSource();
+        using var relay = new OutboxRelay(
+            [this], Targets.Each(_ => Task.FromResult(sent.TrySetResult())), new Stalls(_time), log);
+        await relay.StartAsync(default);
+
+        _throwsOnce = true;
+        relay.Expect(this, "shop", ["17"]);
+
+        await UntilAsync(() => sent.Task.IsCompleted);
+        Assert.Contains(log.All, line => line.Contains("outbox of shop", StringComparison.Ordinal));
+        await _time.AdvanceUntilAsync(relay.StopAsync(default), TimeSpan.FromSeconds(5));
+    }
+
     public void Dispose() => _database.Dispose();
 
     string? IOutboxSource.Find(DbConnection connection) => null;
@@ -104,6 +126,12 @@ public sealed class OutboxRelayTests : IOutboxSource, IDisposable
         lock (_database)
         {
             _visits++;
+            if (_throwsOnce)
+            {
+                _throwsOnce = false;
+                throw new InvalidOperationException("a bug");
+            }
+
             return work(_database);
         }
     }

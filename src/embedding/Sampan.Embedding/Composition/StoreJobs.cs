@@ -7,7 +7,7 @@ namespace Sampan.Composition;
 /// <summary>
 /// Runs the background jobs of a store, and owns their timers and retries. If a step fails, the store stops, unless a
 /// request to a group caused the failure, or the job is optional. Such a step is repeated, and reported if it keeps
-/// failing. Any thread.
+/// failing. A trigger that fails always stops the store. Any thread.
 /// </summary>
 internal sealed class StoreJobs(LocalStore host) : IAsyncDisposable
 {
@@ -15,6 +15,9 @@ internal sealed class StoreJobs(LocalStore host) : IAsyncDisposable
     private static readonly TimeSpan _retryDelay = TimeSpan.FromSeconds(1);
 
     private static readonly TimeSpan _pauseMin = TimeSpan.FromMilliseconds(1);
+
+    // A timer cannot wait longer.
+    private static readonly TimeSpan _pauseMax = TimeSpan.FromDays(49);
 
     // A job keeps failing if it has done so for this long, without a pause of half this time.
     private static readonly TimeSpan _patience = TimeSpan.FromMinutes(1);
@@ -45,7 +48,7 @@ internal sealed class StoreJobs(LocalStore host) : IAsyncDisposable
             key = ++_jobs;
         }
 
-        return TrackAsync((job.Name, key), () => RepeatAsync(job, key));
+        return TrackAsync((job.Name, key), () => ObserveAsync(job, key));
     }
 
     /// <summary>Starts jobs in their order.</summary>
@@ -98,6 +101,17 @@ internal sealed class StoreJobs(LocalStore host) : IAsyncDisposable
         ended.SetResult();
     }
 
+    // A job whose trigger has failed would never run again.
+    private async Task ObserveAsync(StoreJob job, UInt128 key)
+    {
+        var repeating = RepeatAsync(job, key);
+        await repeating.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (repeating.Exception?.InnerException is { } cause && !Stopping.IsCancellationRequested)
+        {
+            host.Events.FailJob(job.Name, cause);
+        }
+    }
+
     private async Task RepeatAsync(StoreJob job, UInt128 key)
     {
         await (job.Needs is { } group ? host.WaitForReplicaAsync(group, Stopping) : Task.CompletedTask)
@@ -124,13 +138,15 @@ internal sealed class StoreJobs(LocalStore host) : IAsyncDisposable
     // A step that never waits must not keep the caller of Start, or its thread.
     private Task WaitAsync(Task? changed, TimeSpan? rest)
     {
-        var limit = rest < _pauseMin ? _pauseMin : rest ?? Timeout.InfiniteTimeSpan;
+        var limit = rest is { } pause
+            ? new TimeSpan(Math.Clamp(pause.Ticks, _pauseMin.Ticks, _pauseMax.Ticks))
+            : Timeout.InfiniteTimeSpan;
         return changed is null
             ? Task.Delay(limit, host.Time, Stopping)
             : ChangeSignal.WaitAsync(changed, limit, host.Time, Stopping);
     }
 
-    // Throws a failure that has stopped the store, so that the job ends.
+    // A failure that stops the store cancels the task, so that the job ends.
     private async Task<bool> TryAsync(StoreJob job, UInt128 key)
     {
         var step = StepAsync();
@@ -145,7 +161,7 @@ internal sealed class StoreJobs(LocalStore host) : IAsyncDisposable
         else if (cause is not null && StopsStore(job, cause))
         {
             host.Events.FailJob(job.Name, cause);
-            await step.ConfigureAwait(false);
+            throw new OperationCanceledException(message: null, cause);
         }
         else if (!Stopping.IsCancellationRequested)
         {

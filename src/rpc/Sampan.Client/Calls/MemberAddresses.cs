@@ -1,4 +1,5 @@
 using Grpc.Net.Client;
+using Microsoft.Extensions.Logging;
 using Sampan.Base;
 using Sampan.Wire;
 
@@ -25,7 +26,7 @@ internal sealed class MemberAddresses(StoreEndpoint[] given, SampanClientOptions
     public StoreEndpoint[] Current => _current ?? given;
 
     /// <summary>Asks for the members from now on, until it is disposed or no longer referenced.</summary>
-    public void Start() => _ = FollowAsync(new WeakReference<MemberAddresses>(this), time);
+    public void Start(ILogger? logger) => _ = FollowAsync(new WeakReference<MemberAddresses>(this), time, logger);
 
     /// <summary>Uses the list that an endpoint has sent.</summary>
     public void Learn(StoreEndpoint asked, IEnumerable<string> urls)
@@ -59,16 +60,16 @@ internal sealed class MemberAddresses(StoreEndpoint[] given, SampanClientOptions
         }
     }
 
-    private static async Task FollowAsync(WeakReference<MemberAddresses> addresses, TimeProvider time)
+    private static async Task FollowAsync(WeakReference<MemberAddresses> addresses, TimeProvider time, ILogger? logger)
     {
-        while (await AskAsync(addresses).ConfigureAwait(false))
+        while (await AskAsync(addresses, logger).ConfigureAwait(false))
         {
             await Task.Delay(MemberUrls.Interval, time).ConfigureAwait(false);
         }
     }
 
     // Returns whether a later question is useful.
-    private static async Task<bool> AskAsync(WeakReference<MemberAddresses> addresses)
+    private static async Task<bool> AskAsync(WeakReference<MemberAddresses> addresses, ILogger? logger)
     {
         if (!addresses.TryGetTarget(out var self) || self._isDisposed)
         {
@@ -81,13 +82,23 @@ internal sealed class MemberAddresses(StoreEndpoint[] given, SampanClientOptions
             await ((Task)asking).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             if (asking.IsCompletedSuccessfully)
             {
-                self.Learn(endpoint, (await asking.ConfigureAwait(false)).Urls);
+                // The application configures each new channel, and its code may throw any exception.
+                var learning = self.LearnAsync(endpoint, asking);
+                await learning.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                if (learning.Exception?.InnerException is { } failure && logger is not null)
+                {
+                    Log.MembersNotLearned(logger, failure);
+                }
+
                 break;
             }
         }
 
         return true;
     }
+
+    private async Task LearnAsync(StoreEndpoint asked, Task<AddressesResponse> answer) =>
+        Learn(asked, (await answer.ConfigureAwait(false)).Urls);
 
     // A new cluster may answer at a configured address whose member has left.
     private IEnumerable<StoreEndpoint> ListAll() => Current.Union(given);

@@ -12,7 +12,8 @@ internal sealed class ServiceResolver(ServiceRegistry registry, string service, 
     private readonly CancellationTokenSource _stop = new();
 
     /// <inheritdoc/>
-    public override void Start(Action<ResolverResult> listener) => _ = FollowAsync(listener, _stop.Token);
+    public override void Start(Action<ResolverResult> listener) =>
+        _ = registry.CreateLoops(_stop.Token).Start($"resolver of {service}", stop => FollowAsync(listener, stop));
 
     /// <summary>Does nothing, because the registry reports each change.</summary>
     public override void Refresh()
@@ -42,8 +43,6 @@ internal sealed class ServiceResolver(ServiceRegistry registry, string service, 
 
     private async Task FollowAsync(Action<ResolverResult> listener, CancellationToken stop)
     {
-        // The channel is locked while it starts the resolver.
-        await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
         var hasList = false;
         while (!stop.IsCancellationRequested)
         {

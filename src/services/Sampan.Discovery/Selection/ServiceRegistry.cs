@@ -81,6 +81,9 @@ internal sealed class ServiceRegistry : IHealthCheck, IHostedService, IAsyncDisp
         }
     }
 
+    /// <summary>Returns an owner for the loops of a caller, which end with the token.</summary>
+    public BackgroundLoops CreateLoops(CancellationToken ending) => new(_time, _logger, ending);
+
     /// <summary>Reports <see cref="HealthStatus.Degraded"/> if the instances of a service are not followed.</summary>
     public Task<HealthCheckResult> CheckHealthAsync(
         HealthCheckContext context, CancellationToken cancellationToken = default) => Task.FromResult(

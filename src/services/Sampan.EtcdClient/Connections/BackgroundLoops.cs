@@ -52,6 +52,7 @@ internal sealed class BackgroundLoops(TimeProvider time, ILogger logger, Cancell
         lock (_gate)
         {
             var running = RepeatAsync(name, loop, _stopping.Token);
+            _running.RemoveAll(static earlier => earlier.IsCompleted);
             _running.Add(running);
             return running;
         }

@@ -10,9 +10,9 @@ namespace Sampan.Outbox;
 /// <param name="stalls">Gets the reason why a database keeps its messages.</param>
 /// <param name="logger">Gets that reason too.</param>
 /// <param name="moved">Is called when the outbox of a database has new rows.</param>
-/// <param name="started">Completes at the start of the application, with the token of its stop.</param>
+/// <param name="started">Completes at the start of the application, with the owner of the timers.</param>
 internal sealed class DueTimers(
-    Stalls stalls, ILogger logger, Action<IOutboxSource, string> moved, Task<CancellationToken> started)
+    Stalls stalls, ILogger logger, Action<IOutboxSource, string> moved, Task<BackgroundLoops> started)
 {
     // Each move holds a connection.
     private const int MovesMax = 4;
@@ -44,7 +44,7 @@ internal sealed class DueTimers(
             if (!_timers.TryGetValue((source, name), out var timer))
             {
                 _timers[(source, name)] = timer = new DueTimer(new Signal(Time));
-                timer.Running = Detached.RunAsync(() => RunAsync(source, name, timer));
+                timer.Running = Detached.RunAsync(() => StartAsync(source, name, timer));
             }
 
             if (timer.Due is null || due < timer.Due)
@@ -64,9 +64,15 @@ internal sealed class DueTimers(
         }
     }
 
-    private async Task RunAsync(IOutboxSource source, string name, DueTimer timer)
+    private async Task StartAsync(IOutboxSource source, string name, DueTimer timer)
     {
-        var stop = await started.ConfigureAwait(false);
+        var loops = await started.ConfigureAwait(false);
+        await loops.Start($"delayed messages of {name}", stop => RunAsync(source, name, timer, stop))
+            .ConfigureAwait(false);
+    }
+
+    private async Task RunAsync(IOutboxSource source, string name, DueTimer timer, CancellationToken stop)
+    {
         while (TakeWait(source, name, timer) is { } wait)
         {
             if (wait > TimeSpan.Zero)

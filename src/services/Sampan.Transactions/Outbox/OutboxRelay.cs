@@ -38,7 +38,7 @@ internal sealed class OutboxRelay(
     // Guards the fields below, and the expected IDs of the watches.
     private readonly Lock _gate = new();
     private readonly Dictionary<(IOutboxSource Source, string Name), Watch> _watches = [];
-    private readonly TaskCompletionSource<CancellationToken> _started =
+    private readonly TaskCompletionSource<BackgroundLoops> _started =
         new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     private TimeProvider Time => stalls.Time;
@@ -68,7 +68,7 @@ internal sealed class OutboxRelay(
                 // The watch must not keep the tenant or the transaction of its first caller.
                 using (ExecutionContext.SuppressFlow())
                 {
-                    watch.Running = WatchAsync(source, name, watch);
+                    watch.Running = StartWatchAsync(source, name, watch);
                 }
             }
 
@@ -91,7 +91,7 @@ internal sealed class OutboxRelay(
     /// <inheritdoc/>
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
-        _started.SetResult(stoppingToken);
+        _started.SetResult(new BackgroundLoops(Time, logger, stoppingToken));
         List<Task> running = [];
         try
         {
@@ -160,9 +160,15 @@ internal sealed class OutboxRelay(
         }
     }
 
-    private async Task WatchAsync(IOutboxSource source, string name, Watch watch)
+    // No second watch of a database begins while one is listed, so a watch that fails must start again.
+    private async Task StartWatchAsync(IOutboxSource source, string name, Watch watch)
     {
-        var stop = await _started.Task.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+        var loops = await _started.Task.ConfigureAwait(false);
+        await loops.Start($"outbox of {name}", stop => WatchAsync(source, name, watch, stop)).ConfigureAwait(false);
+    }
+
+    private async Task WatchAsync(IOutboxSource source, string name, Watch watch, CancellationToken stop)
+    {
         var (delay, writes, backlog) = (_firstDelay, 0L, new Backlog(send, Time, stop) { Root = Root });
         var report = new BacklogReport(stalls, logger, $"{sources.ToList().IndexOf(source)}/{name}", name);
         while (true)
@@ -213,13 +219,20 @@ internal sealed class OutboxRelay(
         IOutboxSource source, string name, Backlog backlog, CancellationToken stop)
     {
         await _slots.EnterAsync((name, false), stop).ConfigureAwait(false);
-        using var limit = new CancellationTokenSource(_passLimit, Time);
-        using var link = stop.Register(limit.Cancel);
-        var pass = new RelayPass(backlog, Time, limit.Token) { Dialect = source.Dialect };
-        var failure = await Failures.OfAsync(source.UseAsync(name, pass.RunAsync, limit.Token)).ConfigureAwait(false);
-        _slots.Leave((name, false));
-        stop.ThrowIfCancellationRequested();
-        return (pass, failure?.Message);
+        try
+        {
+            using var limit = new CancellationTokenSource(_passLimit, Time);
+            using var link = stop.Register(limit.Cancel);
+            var pass = new RelayPass(backlog, Time, limit.Token) { Dialect = source.Dialect };
+            var failure = await Failures.OfAsync(source.UseAsync(name, pass.RunAsync, limit.Token))
+                .ConfigureAwait(false);
+            stop.ThrowIfCancellationRequested();
+            return (pass, failure?.Message);
+        }
+        finally
+        {
+            _slots.Leave((name, false));
+        }
     }
 
     private sealed record Watch(Signal Written)

@@ -5,6 +5,7 @@ using System.Security.Cryptography.X509Certificates;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
+using Sampan.Connections;
 using Sampan.Server.Gateways.Consul;
 using Sampan.Server.Gateways.Consul.Probes;
 using Sampan.Server.Gateways.Consul.Services;
@@ -211,6 +212,24 @@ public sealed class ProbeTests(SharedClusters clusters)
         Assert.True(json.AsObject().ContainsKey("orders"));
     }
 
+    /// <summary>The timers are the time limit of a check, and the pause between two removals of services.</summary>
+    [Theory]
+    [InlineData(7)]
+    [InlineData(30)]
+    public async Task Checks_start_again_after_an_unexpected_exception(int timerSeconds)
+    {
+        var port = LocalPort();
+        await using var service = await StartAsync(port, http => http.Response.StatusCode = StatusCodes.Status200OK);
+        var time = new FailingTime(_time, TimeSpan.FromSeconds(timerSeconds));
+        await using var consul = new ConsulCalls(await clusters.GetAsync(ServerKind.Sampan), time);
+        await RegisterAsync(consul, port, $"HTTP\":\"http://localhost:{port}\",\"Timeout\":\"7s\"");
+
+        consul.Start();
+
+        await time.Repeated.WaitAsync(TimeSpan.FromMinutes(1));
+        await UntilAsync(consul, instances: 1, index: 0);
+    }
+
     [Fact]
     public async Task Without_a_cluster_the_reason_is_logged_once()
     {
@@ -270,5 +289,31 @@ public sealed class ProbeTests(SharedClusters clusters)
         });
         await web.StartAsync();
         return web;
+    }
+
+    /// <summary>Fails to create the first timer with a duration, and skips the delay before a restart.</summary>
+    private sealed class FailingTime(TimeProvider time, TimeSpan failing) : TimeProvider
+    {
+        private readonly TaskCompletionSource _failed = new();
+        private readonly TaskCompletionSource _repeated = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        /// <summary>Completes when the timer is created a second time.</summary>
+        public Task Repeated => _repeated.Task;
+
+        public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period)
+        {
+            if (dueTime == failing)
+            {
+                if (_failed.TrySetResult())
+                {
+                    throw new InvalidOperationException("a bug");
+                }
+
+                _repeated.TrySetResult();
+            }
+
+            var isRestart = dueTime == BackgroundLoops.FirstDelay;
+            return time.CreateTimer(callback, state, isRestart ? TimeSpan.Zero : dueTime, period);
+        }
     }
 }

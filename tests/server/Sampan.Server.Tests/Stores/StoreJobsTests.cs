@@ -51,6 +51,27 @@ public sealed class StoreJobsTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task A_job_whose_trigger_fails_stops_the_store()
+    {
+        await _jobs.Start(new StoreJob("count", _ => Task.CompletedTask)
+        {
+            Interval = () => throw new InvalidOperationException("a bug"),
+        });
+
+        Assert.True(_events.Failure.IsCompleted);
+        Assert.EndsWith("a bug", await _events.Failure, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void A_job_survives_an_interval_that_is_too_long_for_a_timer()
+    {
+        var job = _jobs.Start(StoreJob.Every(TimeSpan.MaxValue, "test", _ => Task.CompletedTask));
+
+        Assert.False(job.IsCompleted);
+        Assert.False(_events.Failure.IsCompleted);
+    }
+
+    [Fact]
     public async Task A_periodic_job_runs_at_once_and_after_each_interval()
     {
         var count = 0;

@@ -2,6 +2,7 @@ using System.Net;
 using Grpc.Core;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Logging;
+using Sampan.Connections;
 using Sampan.Registry;
 using Sampan.Server.Gateways.Consul.KeyValues;
 using Sampan.Server.Gateways.Consul.Probes;
@@ -32,7 +33,7 @@ internal sealed class ConsulApi : IAsyncDisposable
     private readonly ProbeRunner _runner;
     private readonly IReadOnlyList<ConsulRoute> _routes;
     private readonly CancellationTokenSource _stop = new();
-    private Task _checking = Task.CompletedTask;
+    private readonly BackgroundLoops _loops;
 
     /// <summary>Creates it for the keys of a cluster.</summary>
     public ConsulApi(EtcdConnection connection, TimeProvider time, ILogger logger)
@@ -43,6 +44,7 @@ internal sealed class ConsulApi : IAsyncDisposable
         _sessions = new SessionStore(connection);
         var services = new ServiceStore(connection);
         var catalog = new Catalog(connection, services);
+        _loops = new BackgroundLoops(time, logger);
         _probes = new ProbeClient(time);
         _runner = new ProbeRunner(
             connection, services, new FailedServices(catalog, services, time), _probes, time, logger);
@@ -72,7 +74,7 @@ internal sealed class ConsulApi : IAsyncDisposable
     }
 
     /// <summary>Begins to check the services that do not report their state themselves.</summary>
-    public void Start() => _checking = _runner.RunAsync(_stop.Token);
+    public void Start() => _ = _loops.Start("checks of Consul's clients", _runner.RunAsync);
 
     /// <summary>Answers a request.</summary>
     public async Task AnswerAsync(HttpContext http)
@@ -96,7 +98,7 @@ internal sealed class ConsulApi : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         await _stop.CancelAsync().ConfigureAwait(false);
-        await _checking.ConfigureAwait(false);
+        await _loops.DisposeAsync().ConfigureAwait(false);
         _probes.Dispose();
         _stop.Dispose();
         await _queries.DisposeAsync().ConfigureAwait(false);

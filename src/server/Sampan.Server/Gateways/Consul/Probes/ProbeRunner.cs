@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Logging;
+using Sampan.Connections;
 using Sampan.Server.Gateways.Consul.Services;
 
 namespace Sampan.Server.Gateways.Consul.Probes;
@@ -66,7 +67,12 @@ internal sealed class ProbeRunner(
             if ((await connection.WriteAsync(write, stop).ConfigureAwait(false)).IsApplied)
             {
                 using var end = CancellationTokenSource.CreateLinkedTokenSource(stop, session.Lost);
-                await Task.WhenAll(FollowAsync(end.Token), RemoveFailedAsync(end.Token)).ConfigureAwait(false);
+                Task[] both = [FollowAsync(end.Token), RemoveFailedAsync(end.Token)];
+
+                // If one part fails, the other part must not keep the key from the other servers.
+                await Task.WhenAny(both).ConfigureAwait(false);
+                await end.CancelAsync().ConfigureAwait(false);
+                await Task.WhenAll(both).ConfigureAwait(false);
             }
         }
     }
@@ -100,7 +106,7 @@ internal sealed class ProbeRunner(
                 {
                     foreach (var change in (await services.ReadNextAsync(stop).ConfigureAwait(false)).Changes)
                     {
-                        await UpdateAsync(running, change, stop).ConfigureAwait(false);
+                        await UpdateAsync(running, change).ConfigureAwait(false);
                     }
                 }
             }
@@ -111,8 +117,7 @@ internal sealed class ProbeRunner(
         }
     }
 
-    private async Task UpdateAsync(
-        Dictionary<string, IReadOnlyList<RunningCheck>> running, EtcdChange change, CancellationToken stop)
+    private async Task UpdateAsync(Dictionary<string, IReadOnlyList<RunningCheck>> running, EtcdChange change)
     {
         var service = change.Now is { } key ? ServiceRecords.Read(key) : null;
 
@@ -130,8 +135,9 @@ internal sealed class ProbeRunner(
             [
                 .. kept, .. wanted.Where(check => !kept.Exists(other => other.IsFor(check))).Select(check =>
                 {
-                    var end = CancellationTokenSource.CreateLinkedTokenSource(stop);
-                    return new RunningCheck(check, end, CheckAsync(service.Id, check, end.Token));
+                    var loop = new BackgroundLoops(time, logger);
+                    var name = $"check {PlainText.Name(check.Id)}";
+                    return new RunningCheck(check, loop, loop.Start(name, end => CheckAsync(service.Id, check, end)));
                 }),
             ];
         }
@@ -144,16 +150,9 @@ internal sealed class ProbeRunner(
     private async Task CheckAsync(string service, ConsulCheck check, CancellationToken stop)
     {
         var results = check.Probe is { } probe ? new ProbeResults(probe) : null;
-        try
+        while (await CheckOnceAsync(service, check, results, stop).ConfigureAwait(false))
         {
-            while (await CheckOnceAsync(service, check, results, stop).ConfigureAwait(false))
-            {
-                await Task.Delay(check.Probe?.Interval ?? AttemptInterval, time, stop).ConfigureAwait(false);
-            }
-        }
-        catch (OperationCanceledException)
-        {
-            // The service has changed, or the server stops.
+            await Task.Delay(check.Probe?.Interval ?? AttemptInterval, time, stop).ConfigureAwait(false);
         }
     }
 
@@ -203,16 +202,11 @@ internal sealed class ProbeRunner(
     }
 
     /// <summary>A check that this server executes.</summary>
-    private sealed class RunningCheck(ConsulCheck check, CancellationTokenSource end, Task running) : IAsyncDisposable
+    private sealed class RunningCheck(ConsulCheck check, BackgroundLoops loop, Task running) : IAsyncDisposable
     {
         public bool IsFor(ConsulCheck other) => !running.IsCompleted && check.Has(other.Id)
             && check.Probe == other.Probe && check.Ttl == other.Ttl && check.Reports == other.Reports;
 
-        public async ValueTask DisposeAsync()
-        {
-            await end.CancelAsync().ConfigureAwait(false);
-            await running.ConfigureAwait(false);
-            end.Dispose();
-        }
+        public ValueTask DisposeAsync() => loop.DisposeAsync();
     }
 }
