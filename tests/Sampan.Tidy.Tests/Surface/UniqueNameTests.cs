@@ -6,8 +6,8 @@ namespace Sampan.Tidy.Tests.Surface;
 /// <summary>Purpose: a search for the name of a type, or a page that names it, leads to one type.</summary>
 public sealed class UniqueNameTests
 {
-    // Each project has its log messages in a class Log. The other names still await a rename.
-    private static readonly string[] _shared = ["Log", "KeyFile", "Signal"];
+    // Each project has its log messages in a class Log. One KeyFile still awaits a rename.
+    private static readonly string[] _shared = ["Log", "KeyFile"];
 
     [Fact]
     public void A_name_belongs_to_one_top_level_type_of_the_product()

@@ -42,10 +42,10 @@ internal sealed class EtcdWatches : IRevisionObserver
     }
 
     /// <summary>New revisions arrived, which <see cref="PassOn"/> takes.</summary>
-    internal Signal Arrived { get; } = new();
+    internal LoopSignal Arrived { get; } = new();
 
     /// <summary>Watchers wait for a <see cref="Search"/> in a view of the present state.</summary>
-    internal Signal Searches { get; } = new();
+    internal LoopSignal Searches { get; } = new();
 
     /// <inheritdoc/>
     public void OnReset(long revision)

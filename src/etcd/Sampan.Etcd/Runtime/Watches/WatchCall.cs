@@ -14,8 +14,8 @@ internal sealed class WatchCall
     public WatchStream Stream { get; }
 
     /// <summary>There are new responses.</summary>
-    public Signal Responses { get; } = new();
+    public LoopSignal Responses { get; } = new();
 
     /// <summary>Responses were taken.</summary>
-    public Signal Capacity { get; } = new();
+    public LoopSignal Capacity { get; } = new();
 }

@@ -3,7 +3,7 @@ using System.Threading.Channels;
 namespace Sampan.Etcd.Runtime;
 
 /// <summary>Wakes a loop. Several signals before it looks count as one. Any thread.</summary>
-internal sealed class Signal
+internal sealed class LoopSignal
 {
     private readonly Channel<bool> _channel = Channel.CreateBounded<bool>(
         new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropWrite });
