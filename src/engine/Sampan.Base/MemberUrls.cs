@@ -28,11 +28,12 @@ internal static class MemberUrls
     }
 
     /// <summary>Whether one of the URLs has the host and the port of <paramref name="url"/>.</summary>
-    public static bool Contain(IEnumerable<Uri> urls, Uri url) =>
-        urls.Any(other => other.Port == url.Port && HostOf(other) == HostOf(url));
+    public static bool Contain(IEnumerable<Uri> urls, Uri url) => urls.Any(other =>
+        other.Port == url.Port && string.Equals(HostOf(other), HostOf(url), StringComparison.Ordinal));
 
     // Credentials never go from TLS to plain text, and another machine's loopback address is of no use.
-    private static bool IsAlike(Uri url, Uri asked) => url.Scheme == asked.Scheme && url.IsLoopback == asked.IsLoopback;
+    private static bool IsAlike(Uri url, Uri asked) =>
+        string.Equals(url.Scheme, asked.Scheme, StringComparison.Ordinal) && url.IsLoopback == asked.IsLoopback;
 
     private static string HostOf(Uri url) => url.Host is "localhost" ? "127.0.0.1" : url.Host;
 }
