@@ -13,7 +13,7 @@ using Sampan.Storage.Backups;
 
 namespace Sampan.Cli.KeyValues;
 
-/// <summary><c>sampan kv export</c>: writes a <see cref="KeyFile"/>.</summary>
+/// <summary><c>sampan kv export</c>: writes an <see cref="ExportFile"/>.</summary>
 internal static class ExportCommand
 {
     private const int BufferLength = 256 << 10;
@@ -123,10 +123,10 @@ internal static class ExportCommand
         IAsyncEnumerable<KeyValue> keys, ulong revision, PlacementRule[] rules, KeyProgress progress)
     {
         var inherits = rules.Any(rule => rule.Inherited != RuleValues.None);
-        yield return inherits ? KeyFile.InheritanceFormatLine : KeyFile.FirstLine;
+        yield return inherits ? ExportFile.InheritanceFormatLine : ExportFile.FirstLine;
         foreach (var rule in rules)
         {
-            yield return KeyFile.RuleStart + RuleLine.Of(rule);
+            yield return ExportFile.RuleStart + RuleLine.Of(rule);
         }
 
         var hasExpiring = false;
@@ -137,18 +137,18 @@ internal static class ExportCommand
                 if (!hasExpiring)
                 {
                     hasExpiring = true;
-                    yield return KeyFile.ExpiryFormatLine;
+                    yield return ExportFile.ExpiryFormatLine;
                 }
 
-                yield return KeyFile.ExpiryLineOf(end);
+                yield return ExportFile.ExpiryLineOf(end);
             }
 
             yield return KeyLine.Of(found);
             progress.Add();
         }
 
-        yield return KeyFile.RevisionStart + revision.ToString(CultureInfo.InvariantCulture);
-        yield return KeyFile.LastLineOf(progress.Keys);
+        yield return ExportFile.RevisionStart + revision.ToString(CultureInfo.InvariantCulture);
+        yield return ExportFile.LastLineOf(progress.Keys);
     }
 
     // As with other backups, only its owner can read the file, and it gets its name when it is complete and durable.

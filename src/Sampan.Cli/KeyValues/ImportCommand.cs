@@ -10,7 +10,7 @@ using Sampan.Placement.Rules;
 
 namespace Sampan.Cli.KeyValues;
 
-/// <summary><c>sampan kv import</c>: checks a <see cref="KeyFile"/>, and then writes it to the store.</summary>
+/// <summary><c>sampan kv import</c>: checks an <see cref="ExportFile"/>, and then writes it to the store.</summary>
 internal static class ImportCommand
 {
     private const int WritesMax = 64;
@@ -50,7 +50,7 @@ internal static class ImportCommand
         command.SetAction((parsed, cancellation) => connection.RunClientAsync(parsed, async client =>
         {
             var console = parsed.InvocationConfiguration;
-            using var file = new KeyFile(parsed.GetValue(path) ?? string.Empty);
+            using var file = new ExportFile(parsed.GetValue(path) ?? string.Empty);
             file.Check(cancellation);
             if (file.IsComplete)
             {
@@ -74,7 +74,7 @@ internal static class ImportCommand
 
     // Users who may only write keys can still import the keys.
     private static async Task RestoreAsync(
-        SampanClient client, KeyFile file, bool setsRules, TextWriter warnings, CancellationToken cancellation)
+        SampanClient client, ExportFile file, bool setsRules, TextWriter warnings, CancellationToken cancellation)
     {
         try
         {

@@ -80,7 +80,7 @@ internal static class ScanCommand
 
             if (hasExpiry && found.ExpiresAt is { } end)
             {
-                await console.Output.WriteLineAsync(KeyFile.ExpiryLineOf(end));
+                await console.Output.WriteLineAsync(ExportFile.ExpiryLineOf(end));
             }
 
             await console.Output.WriteLineAsync(isKeysOnly ? KeyLine.OfKey(found.Key) : KeyLine.Of(found));

@@ -6,8 +6,8 @@ namespace Sampan.Tidy.Tests.Surface;
 /// <summary>Purpose: a search for the name of a type, or a page that names it, leads to one type.</summary>
 public sealed class UniqueNameTests
 {
-    // Each project has its log messages in a class Log. One KeyFile still awaits a rename.
-    private static readonly string[] _shared = ["Log", "KeyFile"];
+    // Each project has its log messages in a class with this name.
+    private const string Shared = "Log";
 
     [Fact]
     public void A_name_belongs_to_one_top_level_type_of_the_product()
@@ -18,7 +18,7 @@ public sealed class UniqueNameTests
             where file.Area == "src"
             from space in file.Root.Members.OfType<BaseNamespaceDeclarationSyntax>()
             from type in space.Members.OfType<BaseTypeDeclarationSyntax>()
-            where !_shared.Contains(type.Identifier.Text, StringComparer.Ordinal)
+            where type.Identifier.Text is not Shared
             select (Name: type.Identifier.Text, Owner: $"{space.Name} in {file.ProjectName}");
         var repeated = types.Distinct().GroupBy(type => type.Name, type => type.Owner)
             .Where(owners => owners.Count() > 1).Select(owners => $"{owners.Key}: {string.Join(", ", owners)}")

@@ -4,7 +4,7 @@ using Sampan.Cli.KeyValues;
 namespace Sampan.Cli.Tests.KeyValues;
 
 /// <summary>Purpose: <c>sampan kv import</c> reads a file exactly, or refuses it and names the line.</summary>
-public sealed class KeyFileTests : IDisposable
+public sealed class ExportFileTests : IDisposable
 {
     private const string Export =
         """
@@ -33,7 +33,7 @@ public sealed class KeyFileTests : IDisposable
         foreach (var encoding in encodings)
         {
             File.WriteAllText(_path, text, encoding);
-            using var file = new KeyFile(_path);
+            using var file = new ExportFile(_path);
             Assert.Equal([("a", "1"), ("ü", "2")], file.Read().Select(one => ($"{one.Key}", $"{one.Value}")));
             Assert.Equal((isComplete, 0UL), (file.IsComplete, file.Revision));
         }
@@ -44,7 +44,7 @@ public sealed class KeyFileTests : IDisposable
     {
         var text = Export.Replace("<tab>", "\t", StringComparison.Ordinal).ReplaceLineEndings("\n");
         File.WriteAllText(_path, text);
-        using (var file = new KeyFile(_path))
+        using (var file = new ExportFile(_path))
         {
             file.Check(CancellationToken.None);
             Assert.Equal((2L, 17UL, true), (file.Keys, file.Revision, file.IsComplete));
@@ -85,7 +85,7 @@ public sealed class KeyFileTests : IDisposable
     public void The_longest_line_is_read()
     {
         File.WriteAllText(_path, $"{KeyLine.Of(new KeyValue(new byte[4096], new byte[1 << 20], 1))}\r\n");
-        using var file = new KeyFile(_path);
+        using var file = new ExportFile(_path);
         var (key, value, _) = Assert.Single(file.Read());
         Assert.Equal((4096, 1 << 20), (key.Length, value.Length));
     }
@@ -101,10 +101,10 @@ public sealed class KeyFileTests : IDisposable
     {
         var scanned = KeyLine.Of(new KeyValue("\"a\"", "\"1\t\"", Revision: 1));
         Assert.Equal("\\x22a\"\t\"1\\x09\"", scanned);
-        foreach (var text in (string[])[$"{scanned}\n", $"{KeyFile.FirstLine}\n\"a\"\t\"1\\x09\"\n# 1 key\n"])
+        foreach (var text in (string[])[$"{scanned}\n", $"{ExportFile.FirstLine}\n\"a\"\t\"1\\x09\"\n# 1 key\n"])
         {
             File.WriteAllText(_path, text);
-            using var file = new KeyFile(_path);
+            using var file = new ExportFile(_path);
             var (key, value, _) = Assert.Single(file.Read());
             Assert.Equal(("\"a\"", "\"1\t\""), ($"{key}", $"{value}"));
         }
@@ -113,7 +113,7 @@ public sealed class KeyFileTests : IDisposable
     private string RefusalOf(string text)
     {
         File.WriteAllText(_path, text, Encoding.Latin1);
-        using var file = new KeyFile(_path);
+        using var file = new ExportFile(_path);
         return Assert.Throws<IOException>(() => file.Check(CancellationToken.None)).Message;
     }
 }

@@ -8,7 +8,7 @@ namespace Sampan.Cli.KeyValues;
 /// causes an
 /// <see cref="IOException"/> that names the line.
 /// </summary>
-internal sealed class KeyFile : IDisposable
+internal sealed class ExportFile : IDisposable
 {
     /// <summary>The first line of an export. Files of format 1 have only keys and their number.</summary>
     public const string FirstLine = $"{FormatStart}2";
@@ -44,7 +44,7 @@ internal sealed class KeyFile : IDisposable
     private DateTimeOffset? _expiry;
 
     /// <summary>Opens a file. A pipe is copied, because it must be read twice.</summary>
-    public KeyFile(string path)
+    public ExportFile(string path)
     {
         _path = path;
         _file = File.OpenRead(path);
