@@ -33,9 +33,7 @@ internal sealed class ProjectFile
     public string RootNamespace { get; }
 
     /// <summary>Names of the projects it references.</summary>
-    public IEnumerable<string> ProjectReferences =>
-        Includes("ProjectReference")
-            .Select(path => System.IO.Path.GetFileNameWithoutExtension(path.Replace('\\', '/')));
+    public IEnumerable<string> ProjectReferences => Includes("ProjectReference").Select(NameOf);
 
     /// <summary>The projects and linked files that it is compiled with, relative to the root.</summary>
     public IEnumerable<string> UsedPaths =>
@@ -58,6 +56,14 @@ internal sealed class ProjectFile
     /// <summary>The last value of a property, or null.</summary>
     public string? Property(string name) =>
         _document.Descendants().LastOrDefault(element => element.Name.LocalName == name)?.Value;
+
+    /// <summary>Names of the referenced projects that are in a package: <c>this</c> or <c>other</c>.</summary>
+    public IEnumerable<string> ReferencesInPackage(string package) =>
+        _document.Descendants("ProjectReference")
+            .Where(element => element.Attribute("Package")?.Value == package)
+            .Select(element => NameOf(element.Attribute("Include")?.Value ?? string.Empty));
+
+    private static string NameOf(string path) => System.IO.Path.GetFileNameWithoutExtension(path.Replace('\\', '/'));
 
     private IEnumerable<string> Includes(string item) =>
         _document.Descendants()

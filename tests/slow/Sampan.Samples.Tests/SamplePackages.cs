@@ -17,19 +17,6 @@ public sealed class SamplePackages : IAsyncLifetime
     // The limit only ends a program that hangs. On a busy machine, Native AOT has taken more than 10 minutes.
     private static readonly TimeSpan _limit = TimeSpan.FromMinutes(18);
 
-    private static readonly string[] _packed =
-    [
-        "Alarms", "Aspire.Hosting", "AspNetCore", "Base", "Client", "ClusterTesting", "Commands", "Configuration",
-        "Discovery", "Discovery.Server", "Embedding", "Engine", "Etcd", "Etcd.Machine", "Etcd.Runtime", "EtcdClient",
-        "Grpc", "Hosting", "Io", "KeyValues", "Linearizability", "Locks", "Model", "MultiRaft",
-        "MultiRaft.Abstractions", "Mvcc", "Placement", "Protocol", "Raft", "Regions", "Regions.Machine", "RocksDb",
-        "Sagas", "Server", "Services", "Simulation", "Storage", "Store", "Templates",
-        "Testing", "Transport", "Npgsql", "Cli", "Quartz", "RateLimiting", "Answers", "Wire",
-        "Messages", "Queue", "Queue.Catalog", "Queue.Machine", "Npgsql.EntityFrameworkCore",
-        "Messages.EntityFrameworkCore", "Operations", "Transactions", "Transactions.EntityFrameworkCore",
-        "Rocks", "Sqlite",
-    ];
-
     private static readonly string[] _samples =
     [
         "Trips/Trips", "Trips/Trips.Tests", "Counter", "EmbeddedKv", "Elector", "Grains", "Invoices", "KeyValues",
@@ -52,8 +39,8 @@ public sealed class SamplePackages : IAsyncLifetime
     {
         // One process for all packages needs a third of the time of one for each.
         string[] folders = [Path.Combine(RepositoryRoot.Path, "src"), Path.Combine(RepositoryRoot.Path, "templates")];
-        var files = _packed.SelectMany(project => folders.SelectMany(
-            folder => Directory.GetFiles(folder, $"Sampan.{project}.csproj", SearchOption.AllDirectories)));
+        var files = folders.SelectMany(
+            folder => Directory.GetFiles(folder, "Sampan.*.csproj", SearchOption.AllDirectories));
         var all = Path.Combine(_folder, "all.proj");
         await File.WriteAllTextAsync(
             all,
