@@ -62,7 +62,7 @@ public sealed class CertificateFileTests : IDisposable
         File.WriteAllText(_files.KeyPath, key.ExportPkcs8PrivateKeyPem());
         File.WriteAllText(_files.AuthorityPath, $"{other.Pem}{_stores.Authority.Pem}");
         foreach (var chain in (string[])[
-            $"{own}{middle.Pem}", $"{own}\n{middle.Pem}\n{_stores.Authority.Pem}", $"{middle.Pem}\n\uFEFF{own}"])
+            $"{own}{middle.Pem}", $"{own}\n{middle.Pem}\n{_stores.Authority.Pem}", $"{middle.Pem}\uFEFF{own}"])
         {
             File.WriteAllText(_files.CertificatePath, chain);
             Open();

@@ -19,8 +19,9 @@ internal static class PemFile
     {
         try
         {
-            // A block must begin after white space, which files that were joined can lack.
-            return TextFile.Decode(bytes, $"{file}").Replace(Begin, $"\n{Begin}", StringComparison.Ordinal);
+            // Blocks need white space between them. Files that were joined can have nothing or a byte order mark there.
+            return TextFile.Decode(bytes, $"{file}").Replace('\uFEFF', '\n')
+                .Replace(Begin, $"\n{Begin}", StringComparison.Ordinal);
         }
         catch (InvalidDataException exception)
         {
