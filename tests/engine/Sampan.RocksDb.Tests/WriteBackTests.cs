@@ -172,6 +172,26 @@ public sealed class WriteBackTests : IDisposable
     }
 
     [Fact]
+    public void Many_deletions_after_many_keys_also_reach_the_storage_as_batches()
+    {
+        using var storage = new WriteBackStorage(_below, tableBytes: 8 << 20, drain => drain());
+        for (var key = 0; key < 60_000; key++)
+        {
+            Put(storage, key, valueBytes: 20);
+        }
+
+        for (var key = 0; key < 25_000; key++)
+        {
+            var batch = new StorageBatch();
+            batch.Delete(KeyOf(key));
+            storage.Write(batch);
+        }
+
+        // The file has the keys and the first 8,192 deletions.
+        Assert.Equal((2, 1), (_below.Batches, _below.Files));
+    }
+
+    [Fact]
     public void Deletions_among_other_keys_stay_in_the_table_until_they_delay_a_scan()
     {
         using var storage = new WriteBackStorage(_below, tableBytes: 8 << 20, drain => drain());

@@ -16,6 +16,9 @@ internal sealed class WriteTable
     // Each read checks all deleted ranges, and each scan steps over the deleted keys.
     private const int ManyRanges = 32, RangesMax = 1024, ManyDeletedKeys = 8192, ManySkippedKeys = 4096;
 
+    // Keys that are written and soon deleted, as in a queue, must count as deletions. So a new key weighs only half.
+    private const int DeletionWeight = 2;
+
     // So many rows are added to the index or copied from it at a time, so that no thread waits long for another.
     private const int StepRows = 32;
 
@@ -28,8 +31,10 @@ internal sealed class WriteTable
     // The rows that delete ranges, in their order. The array is replaced, and never changed.
     private volatile int[] _ranges = [];
     private int _keys;
-    private int _deletedKeys;
     private int _users;
+
+    // How far the weight of deletions exceeds that of new keys. It is never negative, so earlier keys hide no deletions.
+    private int _deletionLead;
     private volatile bool _hasDelayedScan;
 
     /// <summary>An empty table for so many bytes of rows.</summary>
@@ -46,11 +51,11 @@ internal sealed class WriteTable
     public long End => Start + _rows.End;
 
     /// <summary>
-    /// Whether deletions have begun to slow down reads, or are most of the table. Deletions that are scattered among
-    /// other keys delay no scan, and a small file for them would only cause compactions.
+    /// Whether deletions have begun to slow down reads, or dominate the latest changes. Deletions that are scattered
+    /// among new keys delay no scan, and a small file for them would only cause compactions.
     /// </summary>
-    public bool HasManyDeletions => _ranges.Length >= ManyRanges || _hasDelayedScan
-        || _deletedKeys >= Math.Max(ManyDeletedKeys, _keys / 2);
+    public bool HasManyDeletions =>
+        _ranges.Length >= ManyRanges || _hasDelayedScan || _deletionLead >= DeletionWeight * ManyDeletedKeys;
 
     /// <summary>Whether any <see cref="Layers"/> contain it.</summary>
     public bool IsUsed => Volatile.Read(ref _users) > 0;
@@ -76,7 +81,7 @@ internal sealed class WriteTable
         _index.Clear();
         _ranges = [];
         _keys = 0;
-        _deletedKeys = 0;
+        _deletionLead = 0;
         _hasDelayedScan = false;
     }
 
@@ -206,16 +211,20 @@ internal sealed class WriteTable
             return;
         }
 
-        _deletedKeys += kind == StorageChangeKind.Delete ? 1 : 0;
+        var weight = kind == StorageChangeKind.Delete ? DeletionWeight : 0;
         var previous = _index.Set(row);
         if (previous == TableRows.None)
         {
             _keys++;
-            return;
+            weight -= kind == StorageChangeKind.Put ? 1 : 0;
+        }
+        else
+        {
+            _rows.Link(previous, row);
+            weight -= _rows.KindOf(previous) == StorageChangeKind.Delete ? DeletionWeight : 0;
         }
 
-        _rows.Link(previous, row);
-        _deletedKeys -= _rows.KindOf(previous) == StorageChangeKind.Delete ? 1 : 0;
+        _deletionLead = Math.Max(0, _deletionLead + weight);
     }
 
     private StorageChange ChangeOf(int row, long position)
