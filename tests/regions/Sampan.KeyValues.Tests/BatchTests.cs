@@ -29,6 +29,28 @@ public sealed class BatchTests
     }
 
     [Fact]
+    public async Task Writes_of_several_keys_share_an_entry_and_each_is_atomic()
+    {
+        await Send(Put("taken", "0"))[0];
+        _regions.Requests = 0;
+
+        Task<KeyWriteResult>[] writes =
+        [
+            _store.WriteAsync(Put("a", "1"), Put("b", "1").ExpireAfter(TimeSpan.FromHours(1))).AsTask(),
+            _store.WriteAsync(Put("a", "2"), Put("taken", "2").IfAbsent()).AsTask(),
+            _store.WriteAsync(Put("c", "3"), Put("b", "3").ReturnPrevious()).AsTask(),
+        ];
+        _regions.RunPosted();
+        var results = await Task.WhenAll(writes);
+
+        Assert.Equal(1, _regions.Requests);
+        Assert.Equal([true, false, true], results.Select(result => result.Succeeded));
+        Assert.Equal((2UL, 3UL), (results[0].Revision, results[2].Revision));
+        Assert.Equal("1", results[2].Previous[1]?.Value.ToString());
+        Assert.Equal("1 3 3 0", string.Join(' ', await ReadAsync("a", "b", "c", "taken")));
+    }
+
+    [Fact]
     public async Task Each_write_fails_or_moves_alone()
     {
         await Send(Put("a", "text"))[0];

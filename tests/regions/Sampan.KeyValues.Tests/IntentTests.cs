@@ -193,8 +193,9 @@ public sealed class IntentTests
     public void Intent_is_overdue_while_its_home_does_not_answer()
     {
         var three = new ThreeRegions();
-        three.Regions.DelayStep = step =>
-            step.FirstKey.Span is [(byte)'a'] ? new TaskCompletionSource().Task : Task.CompletedTask;
+        three.Regions.DelayStep = step => step.Kind != TransactionStepKind.Write && step.FirstKey.Span is [(byte)'a']
+            ? new TaskCompletionSource().Task
+            : Task.CompletedTask;
         _ = three.NewStore().WriteAsync(Put("a", "1"), Put("z", "1")).AsTask();
 
         three.Pass(seconds: 9);

@@ -16,7 +16,7 @@ public sealed class UnsettledWriteTests
     public static TheoryData<string, string, bool> Pairs()
     {
         var pairs = new TheoryData<string, string, bool>();
-        foreach (var first in (string[])["put", "step", "two keys", "two regions", "transaction", "range"])
+        foreach (var first in (string[])["put", "step", "two keys", "alone", "two regions", "transaction", "range"])
         {
             foreach (var next in (string[])["put", "two regions", "transaction", "range"])
             {
@@ -94,7 +94,7 @@ public sealed class UnsettledWriteTests
         await Store.WriteAsync(Put("a", "0"), Put("b", "0"));
         DelayChangesOfA();
         using var cancellation = new CancellationTokenSource();
-        var left = WriteAsync("two keys", "old", cancellation.Token);
+        var left = WriteAsync("alone", "old", cancellation.Token);
         cancellation.Cancel();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => left);
         Three.Regions.Refuse = _ => null;
@@ -150,6 +150,10 @@ public sealed class UnsettledWriteTests
         "put" => Store.PutAsync("a", value, cancellation).AsTask(),
         "step" => Store.WriteAsync([Put("a", value).KeepExpiry()], cancellation).AsTask(),
         "two keys" => Store.WriteAsync([Put("a", value), Put("b", value)], cancellation).AsTask(),
+
+        // So many operations share no batch, which would continue without its caller.
+        "alone" => Store.WriteAsync([.. Enumerable.Repeat(Put("a", value), 40), Put("b", value)], cancellation)
+            .AsTask(),
         "two regions" => Store.WriteAsync([Put("a", value), Put($"y/{value}", value)], cancellation).AsTask(),
         "range" => Store.DeletePrefixAsync("a", cancellation).AsTask(),
         _ => Store.TransactAsync(

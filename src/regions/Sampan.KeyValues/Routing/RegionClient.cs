@@ -11,6 +11,9 @@ namespace Sampan.Routing;
 /// <summary>Sends requests to one region. Any thread.</summary>
 internal sealed class RegionClient
 {
+    // A longer write gains nothing from sharing an entry.
+    private const int JoinedOperationsMax = 32;
+
     private readonly IGroupChannel _channel;
     private readonly RequestRetries _retries;
     private readonly CommandSender _sender;
@@ -57,10 +60,9 @@ internal sealed class RegionClient
     public async ValueTask<RegionResult> WriteAsync(WriteOperation[] writes, CancellationToken cancellation)
     {
         cancellation.ThrowIfCancellationRequested();
-        var joined = _writes is not null && writes.Length == 1
-            && writes[0].Operand.Length + writes[0].Value.Length <= RegionBatches.ItemBytesMax
-                ? await _writes.SendAsync(writes[0], cancellation).ConfigureAwait(false)
-                : null;
+        var joined = FindBatches(writes) is { } batches
+            ? await batches.SendAsync(ItemOf(writes), cancellation).ConfigureAwait(false)
+            : null;
         return joined ?? await WriteAsync(RegionFormat.Write(writes), cancellation).ConfigureAwait(false);
     }
 
@@ -162,6 +164,34 @@ internal sealed class RegionClient
     /// <summary>Sends the poll of a watch.</summary>
     public ValueTask<PollAnswer> PollAsync(WatchPoll poll, CancellationToken cancellation) =>
         (_polls ??= new PollSender(_channel, _retries.RequestTimeout, _retries.Time)).SendAsync(poll, cancellation);
+
+    // Returns null if the write must be sent alone. A batch of writes has one operation for each caller, so several
+    // operations travel as a step, which cannot delete a range.
+    private RegionBatches? FindBatches(WriteOperation[] writes)
+    {
+        var bytes = 0L;
+        foreach (ref readonly var write in writes.AsSpan())
+        {
+            bytes += write.Key.Length + write.Operand.Length + write.Value.Length;
+        }
+
+        if (bytes > RegionBatches.ItemBytesMax || writes.Length > JoinedOperationsMax)
+        {
+            return null;
+        }
+
+        if (writes.Length == 1)
+        {
+            return _writes;
+        }
+
+        return Array.Exists(writes, static write => write.Kind == OperationKind.DeleteRange) ? null : _steps;
+    }
+
+    private static WriteOperation ItemOf(WriteOperation[] writes) => writes.Length == 1
+        ? writes[0]
+        : WriteOperation.Put(
+            default, new TransactionStep(TransactionStepKind.Write, id: 0) { Operations = writes }.Encode());
 
     private static RegionResult Decode(ReadOnlyMemory<byte> bytes) => RegionResult.TryDecode(bytes)
         ?? throw new RaftException(
