@@ -33,7 +33,7 @@ internal sealed class WriteTable
     private int _keys;
     private int _users;
 
-    // How far the weight of deletions exceeds that of new keys. It is never negative, so earlier keys hide no deletions.
+    // How far the weight of deletions exceeds that of new keys. It is never negative, so earlier keys hide none.
     private int _deletionLead;
     private volatile bool _hasDelayedScan;
 
