@@ -11,6 +11,12 @@ namespace Sampan.Regions.Machine;
 internal readonly record struct RegionDeadlines(
     long ExpiryTicks, long ViewTicks, WriteHold Hold, ulong OldestRow = 0, ulong LastRow = 0)
 {
+    /// <summary>
+    /// Whether the region has ever stored a row of a write across regions. The first step sets <see cref="LastRow"/> to
+    /// 1, also if it is a whole write within this region, and each row raises it.
+    /// </summary>
+    public bool HasHadRows => LastRow > 1 || OldestRow > 0;
+
     /// <inheritdoc cref="State.RegionState.SharesNumbers"/>
     public bool SharesNumbers { get; init; }
 

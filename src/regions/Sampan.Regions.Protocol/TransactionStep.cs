@@ -2,7 +2,9 @@ using Sampan.Base;
 
 namespace Sampan.Regions.Protocol;
 
-/// <summary>One request of a write across regions. A command carries the steps of several callers.</summary>
+/// <summary>
+/// One request of a write across regions, or a whole write within one. A command carries the steps of several callers.
+/// </summary>
 internal sealed class TransactionStep(TransactionStepKind kind, UInt128 id)
 {
     /// <summary>What it does.</summary>

@@ -189,6 +189,22 @@ public sealed class IntentTests
         Assert.False(three.HasRows);
     }
 
+    /// <summary>Such a write makes a learner need recovery points, and a rescue warn about totals.</summary>
+    [Fact]
+    public async Task Only_a_write_across_regions_leaves_the_mark_of_one()
+    {
+        var three = new ThreeRegions();
+        await three.Store.WriteAsync(Put("a", "1"), Put("b", "1"));
+        await three.Store.WriteAsync(Check("a"), Put("b", "2"));
+        Assert.DoesNotContain(three.Regions.Deadlines, region => region.Rows.HasHadRows);
+
+        await three.Store.WriteAsync(Put("a", "3"), Put("z", "3"));
+        three.Pass(seconds: 20);
+
+        Assert.False(three.HasRows);
+        Assert.Equal([true, false, true], three.Regions.Deadlines.Select(region => region.Rows.HasHadRows));
+    }
+
     [Fact]
     public void Intent_is_overdue_while_its_home_does_not_answer()
     {

@@ -14,6 +14,9 @@ internal sealed class RegionClient
     // A longer write gains nothing from sharing an entry.
     private const int JoinedOperationsMax = 32;
 
+    // More previous values, together with those of other callers, could exceed the size of an answer.
+    private const int JoinedValuesMax = 2;
+
     private readonly IGroupChannel _channel;
     private readonly RequestRetries _retries;
     private readonly CommandSender _sender;
@@ -24,6 +27,7 @@ internal sealed class RegionClient
 
     // Null if this client sends each request alone. A batch is one command, so each kind of steps has its own.
     private readonly RegionBatches? _writes;
+    private readonly RegionBatches? _severalKeys;
     private readonly RegionBatches? _gets;
     private readonly RegionBatches? _steps;
     private readonly RegionBatches? _presenceSteps;
@@ -45,6 +49,9 @@ internal sealed class RegionClient
     {
         _unanswered = new UnansweredCommands(_channel, _retries, shared.Unsettled);
         _writes = new(this, directory, shared.Writes, shared.Unsettled);
+
+        // A member may refuse these when it is busy, but not a batch with a step that completes a write.
+        _severalKeys = new(this, directory, shared.Writes, shared.Unsettled) { Kind = RegionCommandKind.Steps };
         _gets = new(this, directory, shared.Gets, unsettled: null);
         _steps = ForSteps(RegionCommandKind.Steps);
         _presenceSteps = ForSteps(RegionCommandKind.PresenceSteps);
@@ -170,12 +177,14 @@ internal sealed class RegionClient
     private RegionBatches? FindBatches(WriteOperation[] writes)
     {
         var bytes = 0L;
+        var values = 0;
         foreach (ref readonly var write in writes.AsSpan())
         {
             bytes += write.Key.Length + write.Operand.Length + write.Value.Length;
+            values += write.ReturnsPrevious ? 1 : 0;
         }
 
-        if (bytes > RegionBatches.ItemBytesMax || writes.Length > JoinedOperationsMax)
+        if (bytes > RegionBatches.ItemBytesMax || writes.Length > JoinedOperationsMax || values > JoinedValuesMax)
         {
             return null;
         }
@@ -185,7 +194,7 @@ internal sealed class RegionClient
             return _writes;
         }
 
-        return Array.Exists(writes, static write => write.Kind == OperationKind.DeleteRange) ? null : _steps;
+        return Array.Exists(writes, static write => write.Kind == OperationKind.DeleteRange) ? null : _severalKeys;
     }
 
     private static WriteOperation ItemOf(WriteOperation[] writes) => writes.Length == 1

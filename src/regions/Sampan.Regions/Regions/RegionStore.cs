@@ -100,8 +100,8 @@ internal sealed class RegionStore : IDisposable
     /// <summary>Whether a region of this store begins at a key, because the key-value store was split.</summary>
     public bool HasBoundary => Machines.All.Any(region => region.Value.Report.Range is { Start.IsEmpty: false });
 
-    /// <summary>Whether a region of this store has had a step of a write.</summary>
-    public bool HasSteps => Machines.All.Any(region => region.Value.Deadlines.LastRow > 0);
+    /// <summary>Whether a region of this store has had a step of a write across regions.</summary>
+    public bool HasSteps => Machines.All.Any(region => region.Value.Deadlines.HasHadRows);
 
     /// <summary>The state machines.</summary>
     public DurableRegions Machines { get; }

@@ -8,7 +8,7 @@ namespace Sampan.Regions.Recovery;
 /// its start on if it has this file.
 /// </summary>
 /// <param name="Time">The time of the point; null if there is none.</param>
-/// <param name="HasSteps">Whether a region has had a step of a write, even one that this store has deleted.</param>
+/// <param name="HasSteps">Whether a region, even a deleted one, has had a step of a write across regions.</param>
 internal sealed record PointFile(DateTimeOffset? Time, bool HasSteps)
 {
     private const string Name = "recovery-point";

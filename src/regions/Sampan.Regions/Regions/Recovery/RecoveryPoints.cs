@@ -41,7 +41,7 @@ internal sealed class RecoveryPoints(StoreHost host, RegionStore store, IFileSys
     private long? _behindSince;
     private TimeSpan _patience = _interval, _lastTaken;
 
-    /// <summary>Whether this store has seen a step of a write, so that writes may cross regions.</summary>
+    /// <summary>Whether this store has seen a step of a write across regions.</summary>
     public bool HasSteps => _file?.HasSteps == true || store.HasSteps;
 
     /// <summary>How long this store has been running.</summary>
