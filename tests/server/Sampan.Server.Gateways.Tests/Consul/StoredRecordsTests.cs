@@ -11,9 +11,9 @@ public sealed class StoredRecordsTests
 {
     [Theory]
     [InlineData(
-        "StoredValue",
+        "ConsulValue",
         """{"value":"größer","flags":42,"session":"7004092af5fdaa22","lockIndex":3,"request":"b8f1"}""")]
-    [InlineData("StoredValue", """{"base64":"/wA="}""")]
+    [InlineData("ConsulValue", """{"base64":"/wA="}""")]
     [InlineData(
         "ConsulSession",
         """{"name":"patroni","node":"db1","behavior":"delete","ttl":"00:00:15","lockDelay":"00:00:01"}""")]
