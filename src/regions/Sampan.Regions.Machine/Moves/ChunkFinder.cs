@@ -31,14 +31,17 @@ internal sealed class ChunkFinder(ChunkSearch search, RegionKeys keys, IStorageV
             return null;
         }
 
-        var allowed = !isInside ? range
-            : range.IsUnbounded ? KeyRange.From(search.FirstKey)
-            : KeyRange.Between(search.FirstKey, range.End);
-        var start = FindStart(allowed, mayBeAll: isInside || search.MayEmptyRegion);
-        return start is not { } first ? null
-            : range.IsUnbounded ? KeyRange.From(first)
-            : KeyRange.Between(first, range.End);
+        var allowed = isInside ? RestOf(range, search.FirstKey) : range;
+        if (FindStart(allowed, mayBeAll: isInside || search.MayEmptyRegion) is not { } start)
+        {
+            return null;
+        }
+
+        return RestOf(range, start);
     }
+
+    private static KeyRange RestOf(in KeyRange range, ReadOnlyMemory<byte> start) =>
+        range.IsUnbounded ? KeyRange.From(start) : KeyRange.Between(start, range.End);
 
     // Returns the end of a chunk at the start of a range; null if the range is not larger than a chunk.
     private ReadOnlyMemory<byte>? FindEnd(in KeyRange range)
@@ -87,10 +90,18 @@ internal sealed class ChunkFinder(ChunkSearch search, RegionKeys keys, IStorageV
 
             if (bytes > 0 && bytes + size > search.Limit)
             {
+                if (starts.Count > 0)
+                {
+                    return starts[^1].Start;
+                }
+
                 // If all keys stay together, a split could end only within them.
-                return starts.Count > 0 ? starts[^1].Start
-                    : mayBeAll || !BeginsIn(KeyGroups.StartOf(last.Span, search.KeepTogether), range) ? last
-                    : default(ReadOnlyMemory<byte>?);
+                if (!mayBeAll && BeginsIn(KeyGroups.StartOf(last.Span, search.KeepTogether), range))
+                {
+                    return null;
+                }
+
+                return last;
             }
 
             bytes += size;
