@@ -54,33 +54,36 @@ internal static class SagaRates
         { IsMinimum = true });
     }
 
-    /// <summary>Warms a cluster up, and returns the run with the median rate.</summary>
-    public static async Task<Result> MeasureAsync(
-        SagaCluster cluster, int runs, TimeSpan duration, CancellationToken cancellation)
-    {
-        await AskAsync(cluster.Program, _warmUp, cancellation);
-        await Console.Error.WriteLineAsync("measuring", cancellation);
-        List<Result> results = [];
-        for (var run = 0; run < runs; run++)
-        {
-            var members = cluster.Members.CpuSeconds;
-            var program = cluster.Program.ProcessorTime;
-            var calls = await AskAsync(cluster.Program, duration, cancellation);
-            results.Add(new Result(
-                calls,
-                TimeSpan.FromSeconds(cluster.Members.CpuSeconds - members) / calls.Count,
-                (cluster.Program.ProcessorTime - program) / calls.Count));
-            await Console.Error.WriteLineAsync($"{results[^1]}", cancellation);
-        }
+    /// <summary>Runs sagas until their code is compiled and the caches are filled.</summary>
+    public static Task WarmUpAsync(SagaCluster cluster, CancellationToken cancellation) =>
+        AskAsync(cluster.Program, _warmUp, cancellation);
 
-        await Console.Error.WriteLineAsync("measured", cancellation);
-        return results.OrderBy(result => result.Calls.Rate).ElementAt(runs / 2);
+    /// <summary>Measures one run.</summary>
+    public static async Task<Result> MeasureAsync(
+        SagaCluster cluster, TimeSpan duration, CancellationToken cancellation)
+    {
+        var members = cluster.Members.CpuSeconds;
+        var program = cluster.Program.ProcessorTime;
+        var calls = await AskAsync(cluster.Program, duration, cancellation);
+        var result = new Result(
+            calls,
+            TimeSpan.FromSeconds(cluster.Members.CpuSeconds - members) / calls.Count,
+            (cluster.Program.ProcessorTime - program) / calls.Count);
+        await Console.Error.WriteLineAsync($"{result}", cancellation);
+        return result;
     }
 
     private static async Task<Result> MeasureBuildAsync(string? folder, CancellationToken cancellation)
     {
-        using var cluster = await SagaCluster.StartAsync(folder, memoryBytes: null, cancellation);
-        return await MeasureAsync(cluster, Runs, _duration, cancellation);
+        using var cluster = await SagaCluster.StartAsync(folder, memoryBytes: null, offset: 0, cancellation);
+        await WarmUpAsync(cluster, cancellation);
+        List<Result> results = [];
+        for (var run = 0; run < Runs; run++)
+        {
+            results.Add(await MeasureAsync(cluster, _duration, cancellation));
+        }
+
+        return results.OrderBy(result => result.Calls.Rate).ElementAt(Runs / 2);
     }
 
     private static async Task<Callers> MeasurePeerAsync(string script, int nodes, CancellationToken cancellation)

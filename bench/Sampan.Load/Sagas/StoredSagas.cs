@@ -1,5 +1,4 @@
 using System.Globalization;
-using Sampan.Io;
 using Sampan.Load.Kit;
 
 namespace Sampan.Load.Sagas;
@@ -13,12 +12,16 @@ internal static class StoredSagas
     // A member fills its caches, which get a share of its memory. With little memory, the rest shows what it needs.
     private const long MemberBytes = 256 << 20;
 
-    // Long enough to include the compactions that the sagas cause.
-    private static readonly TimeSpan _duration = TimeSpan.FromMinutes(2);
+    // The clusters take turns, because the speed of a machine can change within minutes.
+    private const int Turns = 5, SecondPorts = 20;
 
-    // Members return memory after ten seconds without requests, and regions finish their splits.
+    private static readonly TimeSpan _turn = TimeSpan.FromSeconds(25), _restAfterTurn = TimeSpan.FromSeconds(1);
+
+    // A split can begin a minute after the last write.
+    private static readonly TimeSpan _restAfterCopies = TimeSpan.FromSeconds(75);
+
+    // Members return memory after ten seconds without requests.
     private static readonly TimeSpan _rest = TimeSpan.FromSeconds(30);
-    private static readonly BootTimeProvider _time = new();
 
     /// <summary>The number of sagas; null for the default of each measurement.</summary>
     public static int? Count { get; set; }
@@ -27,29 +30,30 @@ internal static class StoredSagas
     public static async Task<IReadOnlyList<Figure>> MeasureFinishedAsync(CancellationToken cancellation)
     {
         var count = Count ?? 5_000_000;
-        SagaRates.Result full;
-        using (var cluster = await SagaCluster.StartAsync(cancellation))
+        using var full = await SagaCluster.StartAsync(cancellation);
+        var original = SagaProgram.Run(services: 1, callers: 1, TimeSpan.FromSeconds(1));
+        await SagaCluster.AskAsync(full.Program, original, cancellation);
+        await SagaCopies.AddAsync("order-0", count, cancellation);
+        await full.AwaitRestAsync(_restAfterCopies, cancellation);
+
+        using var fresh = await SagaCluster.StartAsync(folder: null, memoryBytes: null, SecondPorts, cancellation);
+        await SagaRates.WarmUpAsync(full, cancellation);
+        await SagaRates.WarmUpAsync(fresh, cancellation);
+        List<SagaRates.Result> many = [], few = [];
+        await Console.Error.WriteLineAsync("measuring", cancellation);
+        for (var turn = 0; turn < Turns; turn++)
         {
-            var original = SagaProgram.Run(services: 1, callers: 1, TimeSpan.FromSeconds(1));
-            await SagaCluster.AskAsync(cluster.Program, original, cancellation);
-            await SagaCopies.AddAsync("order-0", count, cancellation);
-            await Task.Delay(_rest, _time, cancellation);
-            full = await SagaRates.MeasureAsync(cluster, runs: 1, _duration, cancellation);
+            many.Add(await MeasureTurnAsync(full, cancellation));
+            few.Add(await MeasureTurnAsync(fresh, cancellation));
         }
 
-        // The speed of a machine can change during the long time that the copies take.
-        using var empty = await SagaCluster.StartAsync(cancellation);
-        var fresh = await SagaRates.MeasureAsync(empty, runs: 1, _duration, cancellation);
         var finished = $"with {TextOf(count)} finished ones";
         return
         [
-            new("Sagas per second in a new cluster", fresh.Calls.Rate, 0, string.Empty) { IsMinimum = true },
-            new($"Sagas per second {finished}", full.Calls.Rate, 0.8 * fresh.Calls.Rate, string.Empty)
-            {
-                IsMinimum = true,
-            },
-            new("CPU time of the members for a saga in a new cluster", fresh.Members.TotalMilliseconds, 1, "ms"),
-            new($"CPU time of the members for a saga {finished}", full.Members.TotalMilliseconds, 1, "ms"),
+            new("Sagas per second in a new cluster", RateOf(few), 0, string.Empty) { IsMinimum = true },
+            new($"Sagas per second {finished}", RateOf(many), 0.8 * RateOf(few), string.Empty) { IsMinimum = true },
+            new("CPU time of the members for a saga in a new cluster", CostOf(few), 1, "ms"),
+            new($"CPU time of the members for a saga {finished}", CostOf(many), 1, "ms"),
         ];
     }
 
@@ -57,7 +61,7 @@ internal static class StoredSagas
     public static async Task<IReadOnlyList<Figure>> MeasureWaitingAsync(CancellationToken cancellation)
     {
         var count = Count ?? 1_000_000;
-        using var cluster = await SagaCluster.StartAsync(folder: null, MemberBytes, cancellation);
+        using var cluster = await SagaCluster.StartAsync(folder: null, MemberBytes, offset: 0, cancellation);
         await SagaCluster.AskAsync(cluster.Program, SagaProgram.Store(FewWaiting), cancellation);
         var few = await MeasureMemoryAsync(cluster, cancellation);
         await SagaCopies.AddAsync(WaitingSaga.Name, count - FewWaiting, cancellation);
@@ -82,12 +86,26 @@ internal static class StoredSagas
         ];
     }
 
+    // The rest keeps the compactions of one cluster out of the other's turn. Their CPU time counts.
+    private static async Task<SagaRates.Result> MeasureTurnAsync(SagaCluster cluster, CancellationToken cancellation)
+    {
+        var before = cluster.Members.CpuSeconds;
+        var result = await SagaRates.MeasureAsync(cluster, _turn, cancellation);
+        await cluster.AwaitRestAsync(_restAfterTurn, cancellation);
+        return result with { Members = TimeSpan.FromSeconds(cluster.Members.CpuSeconds - before) / result.Calls.Count };
+    }
+
+    // These are means, because a median could omit the turns with compactions.
+    private static double RateOf(List<SagaRates.Result> turns) => turns.Average(turn => turn.Calls.Rate);
+
+    private static double CostOf(List<SagaRates.Result> turns) => turns.Average(turn => turn.Members.TotalMilliseconds);
+
     private static string TextOf(int count) => count.ToString("N0", CultureInfo.InvariantCulture);
 
     private static async Task<(double Instance, double Member)> MeasureMemoryAsync(
         SagaCluster cluster, CancellationToken cancellation)
     {
-        await Task.Delay(_rest, _time, cancellation);
+        await cluster.AwaitRestAsync(_rest, cancellation);
         var member = cluster.Members.Processes.Running.Max(process => LoadProcess.PrivateBytesOf(process.Id));
         return (cluster.Program.PrivateBytes / Mebibyte, member / Mebibyte);
     }
