@@ -26,4 +26,7 @@ internal interface IProcessMemory
     /// meanwhile.
     /// </summary>
     void Compact();
+
+    /// <summary>Returns the memory that native libraries have freed to the operating system.</summary>
+    void TrimNative();
 }

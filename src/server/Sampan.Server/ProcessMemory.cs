@@ -1,3 +1,5 @@
+using Sampan.Io;
+
 namespace Sampan.Server;
 
 /// <summary>The memory of this process, as the garbage collector reports it.</summary>
@@ -32,6 +34,9 @@ internal sealed class ProcessMemory : IProcessMemory
 
     /// <inheritdoc/>
     public void Collect() => GC.Collect(GC.MaxGeneration, GCCollectionMode.Forced, blocking: false);
+
+    /// <inheritdoc/>
+    public void TrimNative() => NativeHeap.Trim();
 
     private static long BytesAfter(GCMemoryInfo collection) => collection.HeapSizeBytes - collection.FragmentedBytes;
 }

@@ -88,6 +88,10 @@ internal static partial class LibC
     [LibraryImport(Library, EntryPoint = "syscall")]
     public static partial nint Futex(nint number, ref int word, nint operation, nint value, in TimeSpec timeout);
 
+    /// <summary>malloc_trim(3), which only the GNU C library has.</summary>
+    [LibraryImport(Library, EntryPoint = "malloc_trim")]
+    public static partial int TrimHeap(nuint keptBytes);
+
     private static nint Resolve(string library, Assembly assembly, DllImportSearchPath? paths) =>
         string.Equals(library, Library, StringComparison.Ordinal) ? NativeLibrary.GetMainProgramHandle() : 0;
 }

@@ -36,7 +36,7 @@ internal sealed class IdleMemory
     /// <summary>The largest heap whose compaction takes at most a quarter of the election timeout.</summary>
     public long HeapBytesMax { get; }
 
-    /// <summary>Compacts the heap if that is worthwhile. One caller at a time.</summary>
+    /// <summary>Returns memory if that is worthwhile. One caller at a time.</summary>
     public Task CheckAsync(CancellationToken stopping)
     {
         var allocated = _memory.TotalAllocatedBytes;
@@ -49,6 +49,12 @@ internal sealed class IdleMemory
         {
             _compactedAt = allocated;
             _memory.Compact();
+        }
+
+        // RocksDB's compactions free memory long after the last request, and the garbage collector does not see them.
+        if (_idle > 0 && _idle % IdleChecks == 0)
+        {
+            _memory.TrimNative();
         }
 
         return Task.CompletedTask;

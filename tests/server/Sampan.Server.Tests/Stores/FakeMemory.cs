@@ -17,6 +17,10 @@ internal sealed class FakeMemory : IProcessMemory
 
     public int Compactions { get; private set; }
 
+    public int Trims { get; private set; }
+
+    public void TrimNative() => Trims++;
+
     public void Collect() => Collections++;
 
     public void Compact() => Compactions++;

@@ -46,6 +46,17 @@ public sealed class IdleMemoryTests
         Assert.Equal(0, _memory.Compactions);
     }
 
+    [Fact]
+    public async Task An_idle_store_returns_native_memory_every_ten_seconds_whatever_its_heap_is()
+    {
+        _memory.AllocatedBytes = _idle.HeapBytesMax + 1;
+        await RunAsync(seconds: 60, bytesPerSecond: 10 * MiB);
+        await RunAsync(seconds: 9, bytesPerSecond: 0);
+        Assert.Equal(0, _memory.Trims);
+        await RunAsync(seconds: 21, bytesPerSecond: 0);
+        Assert.Equal(3, _memory.Trims);
+    }
+
     private async Task RunAsync(int seconds, long bytesPerSecond)
     {
         for (var i = 0; i < seconds; i++)
