@@ -42,6 +42,8 @@ jobs:
     steps:
       - uses: actions/checkout@v7
         with:
+          # The test builds the last release, and upgrades from it.
+          fetch-depth: 0
           persist-credentials: false
       - uses: actions/setup-dotnet@v6
         with:
