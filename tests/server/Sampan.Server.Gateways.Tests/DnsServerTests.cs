@@ -122,6 +122,44 @@ public sealed class DnsServerTests : IAsyncLifetime
         Assert.Equal(SocketError.AddressAlreadyInUse, Assert.Throws<SocketException>(other.Listen).SocketErrorCode);
     }
 
+    [Theory]
+    [InlineData(SocketType.Dgram)]
+    [InlineData(SocketType.Stream)]
+    public async Task A_query_that_fails_is_logged_and_the_next_one_is_answered(SocketType kind)
+    {
+        // Without a registry, each query for the zone throws an exception.
+        var responder = new DnsResponder(new DnsZone(null!));
+        using var lines = new LogLines();
+        using var stop = new CancellationTokenSource();
+        using var socket = new Socket(AddressFamily.InterNetwork, kind, ProtocolType.Unspecified);
+        using var connections = new DnsConnections(responder, _time, lines);
+        socket.Bind(new IPEndPoint(IPAddress.Loopback, 0));
+        var isStream = kind == SocketType.Stream;
+        if (isStream)
+        {
+            socket.Listen();
+        }
+
+        var serving = isStream
+            ? connections.ServeAsync(socket, stop.Token)
+            : new DnsDatagrams(responder, _time, lines).ServeAsync(socket, stop.Token);
+
+        using var failing = await SendAsync(_query);
+        await lines.WhenAsync("DNS query has failed");
+        using var next = await SendAsync(DnsMessage.Query("x.example", DnsType.A));
+        Assert.True(await next.ReceiveAsync(new byte[DnsServer.QueryBytesMax]) > 0);
+        await stop.CancelAsync();
+        await serving;
+
+        async Task<Socket> SendAsync(byte[] query)
+        {
+            var client = new Socket(AddressFamily.InterNetwork, kind, ProtocolType.Unspecified);
+            await client.ConnectAsync(socket.LocalEndPoint!);
+            await client.SendAsync(isStream ? [0, (byte)query.Length, .. query] : query);
+            return client;
+        }
+    }
+
     private DnsServer ServerOf(Registry.RegistryFollower registry) =>
         new(registry, _endpoint, _time, NullLogger.Instance);
 

@@ -227,6 +227,14 @@ internal sealed class RemoteRequests
             var code = hasEnded ? RaftErrorCode.ConnectionLost : exception.Code;
             result = new ControlResult(IsDone: false, code, exception.Outcome, exception.Message);
         }
+        catch (Exception exception)
+        {
+            // No caller awaits this task, and the other store would wait until its time limit.
+            var reason = $"store {_store.Options.Store} failed to answer a request of store {to}";
+            _store.Observer.OnRemark($"{reason}: {exception}");
+            result = new ControlResult(
+                IsDone: false, RaftErrorCode.ReadFailed, RequestOutcome.Unknown, $"{reason}: {exception.Message}");
+        }
 
         _store.Transport.Send(to, StoreMessage.Of(new ForwardedProposal
         {

@@ -17,4 +17,7 @@ internal static partial class Log
 
     [LoggerMessage(17003, LogLevel.Warning, "the checks of Consul's clients wait: {Reason}")]
     public static partial void ChecksPaused(ILogger logger, string reason);
+
+    [LoggerMessage(17004, LogLevel.Error, "a DNS query has failed, and gets no answer")]
+    public static partial void QueryFailed(ILogger logger, Exception exception);
 }

@@ -64,6 +64,10 @@ internal sealed class DnsConnections(DnsResponder responder, TimeProvider time, 
         {
             // The client was silent for too long, or the server stops.
         }
+        catch (Exception exception)
+        {
+            Log.QueryFailed(logger, exception);
+        }
         finally
         {
             _free.Release();

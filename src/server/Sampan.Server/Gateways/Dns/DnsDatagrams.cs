@@ -67,6 +67,10 @@ internal sealed class DnsDatagrams(DnsResponder responder, TimeProvider time, IL
                 Log.MessageLost(logger, exception.Message);
                 await DnsServer.PauseAsync(time, stop).ConfigureAwait(false);
             }
+            catch (Exception exception)
+            {
+                Log.QueryFailed(logger, exception);
+            }
         }
 
         await Task.WhenAll(serving).ConfigureAwait(false);
