@@ -188,7 +188,10 @@ internal static class RegionFormat
 
     /// <summary>Whether the steps in commands of this kind can have ranges.</summary>
     public static bool HasRanges(RegionCommandKind kind) =>
-        kind is RegionCommandKind.ViewStep or RegionCommandKind.RangeSteps or RegionCommandKind.MessageSteps;
+        kind is RegionCommandKind.ViewStep or RegionCommandKind.RangeSteps || HasMessages(kind);
+
+    /// <summary>Whether the steps in commands of this kind can send messages.</summary>
+    public static bool HasMessages(RegionCommandKind kind) => kind == RegionCommandKind.MessageSteps;
 
     /// <summary>Returns the operations of a write of any kind; null for other bytes.</summary>
     public static List<WriteOperation>? OperationsOf(ReadOnlyMemory<byte> command) =>

@@ -46,7 +46,7 @@ internal sealed class RegionTransactions(
 
         state.LastRow = Math.Max(state.LastRow, 1);
         state.HasPresenceSteps |= kind == RegionCommandKind.PresenceSteps;
-        state.HasMessages |= kind == RegionCommandKind.MessageSteps;
+        state.HasMessages |= RegionFormat.HasMessages(kind);
         if (RegionFormat.HasRanges(kind))
         {
             state.BeginRanges();

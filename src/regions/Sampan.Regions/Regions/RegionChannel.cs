@@ -45,7 +45,7 @@ internal sealed class RegionChannel(GroupId group, StoreHost host) : IGroupChann
             RequireTime(clock, command);
         }
 
-        if (_store is not null && RegionFormat.SplitCommand(command).Kind == RegionCommandKind.MessageSteps)
+        if (_store is not null && RegionFormat.HasMessages(RegionFormat.SplitCommand(command).Kind))
         {
             await AdmitMessagesAsync(_store, command, cancellation).ConfigureAwait(false);
         }

@@ -9,7 +9,7 @@ internal static class SentMessages
     public static List<OutboxMessage>? Of(ReadOnlyMemory<byte> command)
     {
         var messages = new List<OutboxMessage>();
-        if (RegionFormat.SplitCommand(command).Kind != RegionCommandKind.MessageSteps)
+        if (!RegionFormat.HasMessages(RegionFormat.SplitCommand(command).Kind))
         {
             return messages;
         }
