@@ -39,6 +39,16 @@ public sealed class PackageTests
     public void A_client_brings_no_part_of_a_member(string name) => Assert.Empty(
         BroughtBy(_projects[name]).Intersect(["Sampan.Raft", "Sampan.Regions.Machine", "Sampan.RocksDb"]));
 
+    [Fact]
+    public void Each_library_that_is_not_part_of_dotnet_has_a_recorded_reason()
+    {
+        var reasons = Checkout.Read("docs/internals/dependencies.md");
+        Assert.DoesNotContain(
+            _projects.Values.SelectMany(project => project.PackageReferences),
+            name => name.Split('.')[0] is not ("Microsoft" or "System")
+                && !reasons.Contains(name, StringComparison.Ordinal));
+    }
+
     private static bool IsPackage(ProjectFile project) => project.Property("IsPackable") is not "false";
 
     private static IEnumerable<string> UsedBy(ProjectFile project) =>
