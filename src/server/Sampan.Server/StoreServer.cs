@@ -14,9 +14,9 @@ using Sampan.Operations;
 using Sampan.Server.Endpoints;
 using Sampan.Server.Health;
 using Sampan.Server.Options;
-using Sampan.Server.Page;
 using Sampan.Server.Parts;
 using Sampan.Server.Stores;
+using Sampan.Server.WebConsole;
 using Sampan.Store;
 using Sampan.Transport;
 

@@ -7,8 +7,8 @@ using Sampan.Answers;
 using Sampan.Etcd;
 using Sampan.Grpc;
 using Sampan.Server.KeyValues;
-using Sampan.Server.Page;
 using Sampan.Server.Parts;
+using Sampan.Server.WebConsole;
 
 namespace Sampan.Server.Endpoints;
 

@@ -4,7 +4,7 @@ using System.Text;
 using System.Text.Json.Nodes;
 using Sampan.Queue.Machine;
 using Sampan.Queue.Machine.Records;
-using Sampan.Server.Page;
+using Sampan.Server.WebConsole;
 using Sampan.TestClusters;
 
 namespace Sampan.Server.Tests.Queue;
