@@ -189,8 +189,7 @@ public sealed class CommandSet<TState>
     {
         try
         {
-            var reader = JsonImage.ReaderOf(json);
-            return JsonSerializer.Deserialize(ref reader, StateJson)
+            return JsonImage.Read(json, StateJson)
                 ?? throw new InvalidDataException("The state in the snapshot is null.");
         }
         catch (JsonException exception)

@@ -50,6 +50,19 @@ internal sealed class JsonImage(long bytesMax = long.MaxValue) : IBufferWriter<b
     public static Utf8JsonReader ReaderOf(ReadOnlySequence<byte> json) =>
         new(json, new JsonReaderOptions { MaxDepth = JsonContract.DepthMax });
 
+    /// <summary>Creates the objects of a state.</summary>
+    public static TState? Read<TState>(ReadOnlySequence<byte> json, JsonTypeInfo<TState> type)
+    {
+        if (json.IsSingleSegment)
+        {
+            return JsonSerializer.Deserialize(json.FirstSpan, type);
+        }
+
+        // This overload parses the JSON twice, because it first looks for the end of the value.
+        var reader = ReaderOf(json);
+        return JsonSerializer.Deserialize(ref reader, type);
+    }
+
     /// <inheritdoc/>
     public void Advance(int count)
     {

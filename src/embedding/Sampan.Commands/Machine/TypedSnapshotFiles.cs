@@ -19,6 +19,9 @@ internal static class TypedSnapshotFiles
     /// <summary>The <see cref="SnapshotNotes"/>. Absent in a snapshot of version 0.2 or earlier.</summary>
     public const string Notes = "notes";
 
+    // JSON is parsed much faster from one part than from many.
+    private const int PartBytesMax = 1 << 30;
+
     /// <summary>The error for a snapshot without a state.</summary>
     public static InvalidDataException Missing => new($"The snapshot has no file {State}.");
 
@@ -33,7 +36,8 @@ internal static class TypedSnapshotFiles
         var image = new JsonImage();
         while (image.LengthBytes < length)
         {
-            image.Advance(ReadPart(snapshot, State, image.LengthBytes, image.GetSpan()));
+            var part = image.GetSpan((int)Math.Min(length - image.LengthBytes, PartBytesMax));
+            image.Advance(ReadPart(snapshot, State, image.LengthBytes, part));
         }
 
         return image.Bytes;

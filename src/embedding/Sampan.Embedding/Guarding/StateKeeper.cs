@@ -1,5 +1,4 @@
 using System.Buffers;
-using System.Text.Json;
 using Sampan.Json;
 using Sampan.Machine;
 using Sampan.MultiRaft.Abstractions;
@@ -178,8 +177,7 @@ internal sealed class StateKeeper<TState>(
             (layout, loss) = _walk.Save(machine.State, findsLoss: !copies);
             if (copies)
             {
-                var reader = JsonImage.ReaderOf(image.Bytes);
-                copy = JsonSerializer.Deserialize(ref reader, commands.StateJson);
+                copy = JsonImage.Read(image.Bytes, commands.StateJson);
                 loss = LossCheck.Find(machine.State, copy, commands.StateJson);
             }
         });
