@@ -160,6 +160,26 @@ public sealed class BatchTests
         }
     }
 
+    [Fact]
+    public async Task A_step_waits_for_the_next_round_of_writes()
+    {
+        _regions.Move(0, 1, "m", end: null);
+        await Task.WhenAll(Send(Put("a", "0"), Put("z", "0")));
+        var answer = new TaskCompletionSource();
+        _regions.AnswerDelay = answer.Task;
+        var puts = Send([.. Enumerable.Range(0, 10).Select(number => Put($"b{number}", "1"))]);
+        _regions.Requests = 0;
+
+        var across = _store.WriteAsync(Put("a", "1"), Put("z", "1")).AsTask();
+        _regions.RunPosted();
+        Assert.Equal(0, _regions.Requests);
+
+        SynchronizationContext.SetSynchronizationContext(null);
+        answer.SetResult();
+        _regions.RunPosted();
+        await Task.WhenAll([.. puts, across]);
+    }
+
     private Task<KeyWriteResult>[] Send(params KeyWrite[] writes)
     {
         var sent = Array.ConvertAll(writes, write => _store.WriteAsync(write).AsTask());

@@ -14,13 +14,16 @@ internal sealed class BatchRounds(IRegionDirectory directory, TimeProvider time)
 {
     private const int SentMax = 8;
 
+    // The requests of 256 callers leave without further answers. A write across regions has three steps.
+    private const int StepsOfCaller = 3, WaitingStepsMax = 256 * StepsOfCaller;
+
     // Longer than the round trip of writes to many regions, also on a slow machine.
     private static readonly TimeSpan _waitMax = TimeSpan.FromMilliseconds(20);
 
     // Guards the fields below.
     private readonly Lock _gate = new();
     private List<ICompletion> _batches = [];
-    private int _waiting;
+    private int _waitingSteps;
     private bool _isPosted;
     private ITimer? _timer;
 
@@ -28,15 +31,12 @@ internal sealed class BatchRounds(IRegionDirectory directory, TimeProvider time)
     private int _sent;
     private long _period;
 
-    /// <summary>So many waiting requests leave without further answers.</summary>
-    public int WaitingMax { get; init; } = 256;
-
     /// <summary>Counts a request, which may have begun a batch. That batch is completed when it shall leave.</summary>
-    public void Add(ICompletion? begun)
+    public void Add(ICompletion? begun, bool isStep = false)
     {
         lock (_gate)
         {
-            _waiting++;
+            _waitingSteps += isStep ? 1 : StepsOfCaller;
             if (begun is not null)
             {
                 _batches.Add(begun);
@@ -72,7 +72,9 @@ internal sealed class BatchRounds(IRegionDirectory directory, TimeProvider time)
         List<ICompletion> leaving;
         lock (_gate)
         {
-            (leaving, _batches, _waiting) = (_batches, [], 0);
+            leaving = _batches;
+            _batches = [];
+            _waitingSteps = 0;
         }
 
         directory.SendTogether(() => leaving.ForEach(static batch => batch.Complete()));
@@ -91,7 +93,7 @@ internal sealed class BatchRounds(IRegionDirectory directory, TimeProvider time)
             return;
         }
 
-        if (_sent < SentMax || _waiting >= WaitingMax)
+        if (_sent < SentMax || _waitingSteps >= WaitingStepsMax)
         {
             // This runs behind the callers that have just got their answers, and add their next requests.
             _timer?.Dispose();

@@ -32,6 +32,9 @@ internal sealed class RegionBatches(
     /// <summary>The command of a batch of writes. For steps, the operand of each item is the encoded step.</summary>
     public RegionCommandKind Kind { get; init; } = RegionCommandKind.WriteEach;
 
+    /// <summary>Whether a caller can have several of these requests for one write.</summary>
+    public bool IsOfSteps { get; init; }
+
     private bool IsWrite => unsettled is not null;
 
     /// <summary>
@@ -76,7 +79,7 @@ internal sealed class RegionBatches(
             _ = RunAsync(begun);
         }
 
-        rounds.Add(begun);
+        rounds.Add(begun, IsOfSteps);
         return IsWrite && cancellation.CanBeCanceled
             ? WaitAsync(caller, item, cancellation)
             : caller.Task.WaitAsync(cancellation);

@@ -59,7 +59,7 @@ internal sealed class RegionClient
         _messageSteps = ForSteps(RegionCommandKind.MessageSteps);
 
         RegionBatches ForSteps(RegionCommandKind kind) =>
-            new(this, directory, shared.Steps, shared.Unsettled) { Kind = kind };
+            new(this, directory, shared.Writes, shared.Unsettled) { Kind = kind, IsOfSteps = true };
     }
 
     /// <summary>Sends an atomic write, which takes effect at most once.</summary>
