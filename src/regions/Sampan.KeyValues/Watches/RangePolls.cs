@@ -19,12 +19,19 @@ internal sealed class RangePolls(RegionRouter router, KeyRange keys, Cancellatio
     private bool _hasBegun;
 
     /// <summary>
+    /// The size of the last result as a multiple of its largest answer: 1 if one region had most changes, and the number
+    /// of regions if they had equally many. It is 0 before the first result.
+    /// </summary>
+    public int Spread { get; private set; }
+
+    /// <summary>
     /// Waits until keys are stale, and returns their ranges. A linearizable read after this call includes all changes
     /// that no later call returns. The first call returns the whole range.
     /// </summary>
     public async Task<List<KeyRange>> NextAsync()
     {
         var stale = new List<KeyRange>();
+        var largest = 0;
         while (stale.Count == 0 || _pieces.Exists(piece => piece.Cursor == default))
         {
             await Task.WhenAny(_pieces.Select(piece => piece.Poll ??= PollAsync(piece))).ConfigureAwait(false);
@@ -34,6 +41,7 @@ internal sealed class RangePolls(RegionRouter router, KeyRange keys, Cancellatio
                 {
                     var answer = await poll.ConfigureAwait(false);
                     stale.AddRange(answer.Stale);
+                    largest = Math.Max(largest, answer.Stale.Count);
                     Accept(i, answer);
                 }
             }
@@ -43,6 +51,7 @@ internal sealed class RangePolls(RegionRouter router, KeyRange keys, Cancellatio
 
         var isFirst = !_hasBegun;
         _hasBegun = true;
+        Spread = isFirst ? 1 : stale.Count / largest;
         return isFirst ? [keys] : stale;
     }
 

@@ -22,9 +22,6 @@ internal sealed class SagaHost : IHostedService, IAsyncDisposable
     private static readonly TimeSpan _clockErrorMax = TimeSpan.FromMilliseconds(250);
     private static readonly TimeSpan _leaveTime = TimeSpan.FromSeconds(2);
 
-    // Under load, each answer of the watch then has many keys.
-    private static readonly TimeSpan _watchInterval = TimeSpan.FromMilliseconds(25);
-
     private readonly BackgroundLoops _loops;
     private readonly CancellationTokenSource _ending = new();
     private readonly CancellationTokenSource _lost = new();
@@ -256,8 +253,6 @@ internal sealed class SagaHost : IHostedService, IAsyncDisposable
                 Context.Waiters.WakeAll();
                 _reconnected.Set();
             }
-
-            await Task.Delay(_watchInterval, Context.Time, stop).ConfigureAwait(false);
         }
     }
 

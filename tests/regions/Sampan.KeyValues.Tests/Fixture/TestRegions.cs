@@ -11,6 +11,7 @@ using Sampan.Regions.Protocol;
 using Sampan.Routing;
 using Sampan.Sessions;
 using Sampan.Testing.Regions;
+using Sampan.Watches;
 
 namespace Sampan.KeyValues.Tests.Fixture;
 
@@ -52,6 +53,9 @@ internal sealed class TestRegions(IRegionStorage? storage = null) : IRegionDirec
 
     /// <summary>Returns a task for which a command with this first step waits before it is applied.</summary>
     public Func<TransactionStep, Task> DelayStep { get; set; } = _ => Task.CompletedTask;
+
+    /// <summary>How many changed keys a poll finds in the region that begins with a key.</summary>
+    public Func<Bytes, int> CountChanges { get; set; } = _ => 1;
 
     /// <summary>What each region waits for.</summary>
     public (GroupId Group, RegionDeadlines Rows)[] Deadlines =>
@@ -230,6 +234,16 @@ internal sealed class TestRegions(IRegionStorage? storage = null) : IRegionDirec
             (var after, all.AfterRead) = (all.AfterRead, null);
             after?.Invoke();
             return new ValueTask<ReadResult>(new ReadResult(new LogId(1, _index), answer, View: null));
+        }
+
+        public ValueTask<PollAnswer> PollAsync(WatchPoll poll, CancellationToken cancellation)
+        {
+            var owned = poll.Keys.Within(Report.Range!.Value);
+            return new(new PollAnswer(new WatchCursor((ulong)GetHashCode() + 1, 0))
+            {
+                Stale = [.. Enumerable.Repeat(KeyRange.Of(owned.Start.Span), all.CountChanges(owned.Start))],
+                Rest = poll.Keys.EndsAfter(owned) ? poll.Keys.After(owned) : null,
+            });
         }
 
         public ReadOnlyMemory<byte> Apply(ReadOnlyMemory<byte> command)
