@@ -41,8 +41,10 @@ internal sealed class SagaCluster : IDisposable
         {
             Configure = (_, start) =>
             {
-                // Members that are not compiled ahead of time would otherwise compile during the first minute.
+                // Members that are not compiled ahead of time would otherwise compile during the first minute,
+                // or keep the slower code that .NET's own assemblies contain.
                 start.Environment["DOTNET_TieredCompilation"] = "0";
+                start.Environment["DOTNET_ReadyToRun"] = "0";
                 if (memoryBytes is { } limit)
                 {
                     start.Environment["DOTNET_GCHeapHardLimit"] = $"{limit:X}";

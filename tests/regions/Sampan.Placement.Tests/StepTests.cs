@@ -121,9 +121,12 @@ public sealed class StepTests
                 Region(2, 1, Three, moved, movedMebibytes)));
 
     [Theory]
-    [InlineData("n", "MoveChunk 2 at the end")]
-    [InlineData("m", "Reached")]
-    public void Split_ends_at_the_middle_although_the_old_region_seems_larger(string boundary, string step)
+    [InlineData("n", 64, "MoveChunk 2 at the end from m")]
+    [InlineData("n", 200, "MoveChunk 2 at the end from m")]
+    [InlineData("m", 64, "Reached")]
+    [InlineData("l", 64, "Reached")]
+    public void Split_ends_at_the_middle_whatever_the_sizes_seem_to_be(
+        string boundary, long movedMebibytes, string step)
     {
         var region = new PresentRegion
         {
@@ -134,7 +137,7 @@ public sealed class StepTests
             Bytes = 120 << 20,
             MiddleKey = "m"u8.ToArray(),
         };
-        Assert.Equal(step, Next(region, Goal.OfSplit(2), Region(2, 1, Three, $"{boundary}..", 64)));
+        Assert.Equal(step, Next(region, Goal.OfSplit(2), Region(2, 1, Three, $"{boundary}..", movedMebibytes)));
     }
 
     [Theory]

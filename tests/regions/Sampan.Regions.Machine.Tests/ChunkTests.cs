@@ -28,14 +28,22 @@ public sealed class ChunkTests
     [InlineData("", "k{0:D15}", "..")]
     [InlineData("a", "tenant/with/a/long/name/{0:D4}/order", "..")]
     [InlineData("k1", "k1{0:X3}", "k1..k2")]
-    public void Middle_of_a_range_has_half_of_its_size_before_it(string first, string format, string bounds)
+    public void Middle_of_a_range_has_about_half_of_its_size_before_it(string first, string format, string bounds)
     {
         var range = bounds.Split("..") is [{ Length: > 0 } start, var end] ? Range(start, end) : KeyRange.All;
         var keys = Enumerable.Range(0, 1000).Select(key => string.Format(CultureInfo.InvariantCulture, format, key))
             .Append(first).Select(TestRegion.Bytes).ToArray();
         var middle = RangeMiddle.Find(range, part => keys.Count(key => part.Contains(key.Span)) * 100_000L);
         Assert.NotNull(middle);
-        Assert.InRange(keys.Count(key => key.Span.SequenceCompareTo(middle) < 0), 484, 501);
+        Assert.InRange(keys.Count(key => key.Span.SequenceCompareTo(middle) < 0), 375, 501);
+    }
+
+    [Fact]
+    public void Middle_of_a_range_does_not_divide_one_of_many_prefixes()
+    {
+        var keys = Enumerable.Range(0, 1100).Select(key => Bytes($"bucket/{key / 100:x}/{key:D4}")).ToArray();
+        var middle = RangeMiddle.Find(KeyRange.All, part => keys.Count(key => part.Contains(key.Span)) * 100_000L);
+        Assert.Equal("bucket/5", Text(middle));
     }
 
     [Fact]

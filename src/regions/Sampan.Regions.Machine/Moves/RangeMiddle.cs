@@ -4,6 +4,10 @@ using Sampan.Regions.Protocol;
 namespace Sampan.Regions.Machine.Moves;
 
 /// <summary>Finds the key that divides a range in halves by estimates of sizes, without reading its keys.</summary>
+/// <remarks>
+/// The key is as short as possible. Keys with a long common prefix are often written together, and that is much cheaper
+/// within one region.
+/// </remarks>
 internal static class RangeMiddle
 {
     private const int LengthMax = 256;
@@ -23,7 +27,7 @@ internal static class RangeMiddle
                 key[^1] -= (byte)(SizeBefore(key) > total / 2 ? bit : 0);
             }
 
-            if (SizeBefore(key) is var before && before >= (total / 2) - (total / 64))
+            if (SizeBefore(key) is var before && before >= total / 8 * 3)
             {
                 return before <= total / 4 * 3 ? key : null;
             }

@@ -180,22 +180,44 @@ internal static class GoalSteps
             return Impossible($"region {goal.Target} has other keys: {moved}");
         }
 
-        // More keys than a chunk has can stay together. The split goes on until all of them have moved.
         var parts = new RuleTable(state.Rules).Find(keys.Start).KeepTogether;
-        var isReached = goal.Key is { } key ? !keys.CanDivideAt(key)
-            : target.Range is { } range && KeyGroups.MayBeginWith(range.Start.Span, parts)
-                && (goal.IsOneChunk || target.Bytes >= region.Bytes || HasMiddle(range));
-        return isReached ? new RegionStep { Kind = StepKind.Reached } : new RegionStep
+        var end = goal.Key ?? FindMiddle(region, keys, goal, parts);
+        if (end is not null && keys.CanDivideAt(end))
+        {
+            return MoveChunk(firstKey: end);
+        }
+
+        if (goal.Key is not null)
+        {
+            return new RegionStep { Kind = StepKind.Reached };
+        }
+
+        // More keys than a chunk has can stay together. The split goes on until all of them have moved.
+        var isBetweenGroups = target.Range is { } range && KeyGroups.MayBeginWith(range.Start.Span, parts);
+        var hasEnough = end is not null || goal.IsOneChunk || target.Bytes >= region.Bytes;
+        return isBetweenGroups && hasEnough ? new RegionStep { Kind = StepKind.Reached } : MoveChunk(firstKey: null);
+
+        RegionStep MoveChunk(byte[]? firstKey) => new()
         {
             Kind = StepKind.MoveChunk,
             Target = goal.Target,
             IsAtEnd = true,
-            FirstKey = goal.Key,
+            FirstKey = firstKey,
             KeepTogether = parts,
         };
+    }
 
-        // Only the size of the old region includes overwritten values, so by sizes alone too many keys would move.
-        bool HasMiddle(KeyRange range) => region.MiddleKey is { } middle && range.Contains(middle.Span);
+    // The sizes of both regions are hard to compare: the old one includes overwritten values, and the keys of the new
+    // one are not compressed yet. So they decide only if this returns null.
+    private static byte[]? FindMiddle(PresentRegion region, KeyBounds keys, Goal goal, int parts)
+    {
+        if (goal.IsOneChunk || region.MiddleKey is not { } middle)
+        {
+            return null;
+        }
+
+        var start = KeyGroups.StartOf(middle.Span, parts);
+        return start.SequenceCompareTo(keys.Start) > 0 ? start.ToArray() : null;
     }
 
     private static RegionStep OfMerge(PlacementState state, PresentRegion region, Goal goal, PresentRegion? target)

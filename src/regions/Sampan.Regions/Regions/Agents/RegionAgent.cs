@@ -260,8 +260,9 @@ internal sealed class RegionAgent
     {
         try
         {
-            var isHalved = state.Regions.GetValueOrDefault(region)?.Goal is { Kind: GoalKind.Split, Key: null };
-            var middle = isHalved ? _reporter.FindMiddle(RegionNumber.ToGroup(region)) : null;
+            var middle = state.Regions.GetValueOrDefault(region)?.Goal is { Kind: GoalKind.Split, Key: null } split
+                ? _reporter.FindMiddle(RegionNumber.ToGroup(region), RegionNumber.ToGroup(split.Target))
+                : null;
             var series = new MoveSeries(_host.Time) { MiddleKey = middle };
             while (!GoalSteps.IsOutdated(state, _replicas.State, region)
                 && await StepAsync(region, state, series, stopping).ConfigureAwait(false))

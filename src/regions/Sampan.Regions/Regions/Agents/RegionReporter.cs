@@ -92,10 +92,27 @@ internal sealed class RegionReporter(StoreHost host, RegionStore regions, KeyVal
             : null;
     }
 
-    /// <summary>Returns the key that divides a region in halves; null if it is unknown.</summary>
-    public byte[]? FindMiddle(GroupId group) => regions.Machines.Find(group)?.Report.Range is { } range
-        ? RangeMiddle.Find(range, part => SizeOf(group, part))
-        : null;
+    /// <summary>
+    /// Returns the key that divides a region in halves, with the keys that it has already moved to the target of its
+    /// split; null if it is unknown.
+    /// </summary>
+    public byte[]? FindMiddle(GroupId source, GroupId target)
+    {
+        if (regions.Machines.Find(source)?.Report.Range is not { } kept)
+        {
+            return null;
+        }
+
+        if (regions.Machines.Find(target)?.Report.Range is not { } moved || !kept.IsFollowedBy(moved))
+        {
+            return RangeMiddle.Find(kept, part => SizeOf(source, part));
+        }
+
+        return RangeMiddle.Find(kept.Join(moved), part => SizeIn(source, kept, part) + SizeIn(target, moved, part));
+
+        long SizeIn(GroupId group, KeyRange range, KeyRange part) =>
+            part.Overlaps(range) ? SizeOf(group, part.Within(range)) : 0;
+    }
 
     /// <summary>
     /// Returns the report that the placement group needs now; null if it knows everything.
