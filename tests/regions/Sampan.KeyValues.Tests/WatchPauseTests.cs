@@ -7,22 +7,22 @@ namespace Sampan.KeyValues.Tests;
 public sealed class WatchPauseTests
 {
     [Theory]
-    [InlineData(10, 75)]
-    [InlineData(100, 25)]
-    public async Task The_pause_grows_with_the_number_of_equally_busy_regions(int changesOfLast, int pauseMs)
+    [InlineData(10, 75, 30)]
+    [InlineData(250, 25, 250)]
+    public async Task The_pause_grows_with_the_regions_unless_one_has_many_changes(
+        int changesOfLast, int pauseMs, int reported)
     {
         var three = new ThreeRegions();
         three.Regions.CountChanges = start => start == "p" ? changesOfLast : 10;
         using var watch = three.Store.OpenWatch(KeyRange.All, CancellationToken.None);
         await watch.NextRangesAsync();
-        var busy = watch.NextRangesAsync();
-        three.Step(milliseconds: 25);
-        Assert.Equal(20 + changesOfLast, (await busy).Count);
+        Assert.Equal(20 + changesOfLast, (await watch.NextRangesAsync()).Count);
 
         var next = watch.NextRangesAsync();
         three.Step(pauseMs - 1);
         Assert.False(next.IsCompleted);
         three.Step(milliseconds: 1);
         Assert.True(next.IsCompleted);
+        Assert.InRange((await next).Count, changesOfLast, reported);
     }
 }

@@ -14,7 +14,7 @@ internal sealed class BatchRounds(IRegionDirectory directory, TimeProvider time)
 {
     private const int SentMax = 8;
 
-    // The requests of 256 callers leave without further answers. A write across regions has three steps.
+    // When 256 callers wait, their requests are sent at once. A write across regions has three steps.
     private const int StepsOfCaller = 3, WaitingStepsMax = 256 * StepsOfCaller;
 
     // Longer than the round trip of writes to many regions, also on a slow machine.

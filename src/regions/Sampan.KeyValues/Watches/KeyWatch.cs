@@ -12,10 +12,6 @@ namespace Sampan.Watches;
 /// </summary>
 internal sealed class KeyWatch : IDisposable
 {
-    private const int PausedRegionsMax = 8;
-
-    private static readonly TimeSpan _pauseOfRegion = TimeSpan.FromMilliseconds(25);
-
     private readonly KeyValueStore _store;
     private readonly RegionRouter _router;
     private readonly CancellationTokenSource _ended;
@@ -36,7 +32,7 @@ internal sealed class KeyWatch : IDisposable
         _store = store;
         _router = router;
         _ended = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        _polls = new RangePolls(router, keys, _ended.Token);
+        _polls = new RangePolls(router, keys, store.Time, _ended.Token);
         _isOfKey = keys.IsOneKey();
     }
 
@@ -93,18 +89,11 @@ internal sealed class KeyWatch : IDisposable
     }
 
     /// <summary>
-    /// Waits until keys are stale, and returns their ranges. It replaces the three steps, and reads nothing.
+    /// Waits until keys are stale, and returns their ranges. It replaces the three steps, and reads nothing. A change
+    /// that closely follows another one in the same region is reported up to 200 ms later.
     /// </summary>
-    /// <remarks>
-    /// A pause comes first, so that each answer has many keys under load. Each region needs a call of its own, so the
-    /// pause grows with the number of busy regions. Their answers then get no larger than those of a single region.
-    /// </remarks>
-    public async ValueTask<List<KeyRange>> NextRangesAsync()
-    {
-        var pause = _pauseOfRegion * Math.Min(_polls.Spread, PausedRegionsMax);
-        await Task.Delay(pause, _store.Time, _ended.Token).ConfigureAwait(false);
-        return await _polls.NextAsync().ConfigureAwait(false);
-    }
+    public async ValueTask<List<KeyRange>> NextRangesAsync() =>
+        await _polls.NextAsync(isPaced: true).ConfigureAwait(false);
 
     /// <summary>Reads the next result, of up to one page. Returns null if a watched key is as it was.</summary>
     public async Task<KeyChanges?> ReadAsync()

@@ -11,37 +11,38 @@ namespace Sampan.Watches;
 /// </summary>
 /// <param name="router">Finds the regions.</param>
 /// <param name="keys">The range.</param>
+/// <param name="time">The clock.</param>
 /// <param name="ended">Ends the open polls. The owner must cancel it.</param>
-internal sealed class RangePolls(RegionRouter router, KeyRange keys, CancellationToken ended)
+internal sealed class RangePolls(RegionRouter router, KeyRange keys, TimeProvider time, CancellationToken ended)
 {
+    // An answer has room for about 250 keys.
+    private const int ManyKeys = 100, PausedRegionsMax = 8;
+
+    private static readonly TimeSpan _pauseOfRegion = TimeSpan.FromMilliseconds(25);
+
     // Invariant: the pieces cover the range, in its order and without gaps.
     private readonly List<Piece> _pieces = [new(keys, default)];
     private bool _hasBegun;
 
     /// <summary>
-    /// The size of the last result as a multiple of its largest answer: 1 if one region had most changes, and the number
-    /// of regions if they had equally many. It is 0 before the first result.
-    /// </summary>
-    public int Spread { get; private set; }
-
-    /// <summary>
     /// Waits until keys are stale, and returns their ranges. A linearizable read after this call includes all changes
     /// that no later call returns. The first call returns the whole range.
     /// </summary>
-    public async Task<List<KeyRange>> NextAsync()
+    /// <param name="isPaced">
+    /// Whether a region that has just reported keys is polled again only after a pause, which saves calls under load.
+    /// </param>
+    public async Task<List<KeyRange>> NextAsync(bool isPaced = false)
     {
         var stale = new List<KeyRange>();
-        var largest = 0;
         while (stale.Count == 0 || _pieces.Exists(piece => piece.Cursor == default))
         {
-            await Task.WhenAny(_pieces.Select(piece => piece.Poll ??= PollAsync(piece))).ConfigureAwait(false);
+            await Task.WhenAny(_pieces.Select(piece => piece.Poll ??= PollAsync(piece, isPaced))).ConfigureAwait(false);
             for (var i = 0; i < _pieces.Count; i++)
             {
                 if (_pieces[i].Poll is { IsCompleted: true } poll)
                 {
                     var answer = await poll.ConfigureAwait(false);
                     stale.AddRange(answer.Stale);
-                    largest = Math.Max(largest, answer.Stale.Count);
                     Accept(i, answer);
                 }
             }
@@ -51,7 +52,6 @@ internal sealed class RangePolls(RegionRouter router, KeyRange keys, Cancellatio
 
         var isFirst = !_hasBegun;
         _hasBegun = true;
-        Spread = isFirst ? 1 : stale.Count / largest;
         return isFirst ? [keys] : stale;
     }
 
@@ -69,7 +69,11 @@ internal sealed class RangePolls(RegionRouter router, KeyRange keys, Cancellatio
             _pieces.Insert(position + 1, new Piece(rest, polled.Cursor));
         }
 
-        _pieces[position] = new Piece(answered, answer.Cursor) { IsConfirmed = true };
+        _pieces[position] = new Piece(answered, answer.Cursor)
+        {
+            IsConfirmed = true,
+            ReportedKeys = _hasBegun ? answer.Stale.Count : 0,
+        };
     }
 
     // Each chunk of a move leaves a piece. The earlier cursor repeats some changes, and skips none.
@@ -87,15 +91,25 @@ internal sealed class RangePolls(RegionRouter router, KeyRange keys, Cancellatio
         }
     }
 
-    private Task<PollAnswer> PollAsync(Piece piece)
+    // Each region needs its own calls, so the pause grows with the number of regions. A long pause would let a region
+    // with many changes fall behind.
+    private TimeSpan PauseOf(Piece piece) => piece.ReportedKeys switch
     {
-        var poll = SendAsync(new WatchPoll(piece.Keys, piece.Cursor));
+        0 => TimeSpan.Zero,
+        >= ManyKeys => _pauseOfRegion,
+        _ => _pauseOfRegion * Math.Min(_pieces.Count, PausedRegionsMax),
+    };
+
+    private Task<PollAnswer> PollAsync(Piece piece, bool isPaced)
+    {
+        var poll = SendAsync(new WatchPoll(piece.Keys, piece.Cursor), isPaced ? PauseOf(piece) : TimeSpan.Zero);
         _ = ObserveAsync(poll);
         return poll;
     }
 
-    private async Task<PollAnswer> SendAsync(WatchPoll poll)
+    private async Task<PollAnswer> SendAsync(WatchPoll poll, TimeSpan pause)
     {
+        await Task.Delay(pause, time, ended).ConfigureAwait(false);
         var answer = default(PollAnswer);
         var result = await router.SendAsync(poll.Keys.Start, poll, AskAsync, ReadConsistency.Linearizable, ended)
             .ConfigureAwait(false);
@@ -119,6 +133,9 @@ internal sealed class RangePolls(RegionRouter router, KeyRange keys, Cancellatio
 
         // The rest of a piece has the cursor of a region that has just refused it, so it must not be joined again.
         public bool IsConfirmed { get; init; }
+
+        // The size of the previous answer.
+        public int ReportedKeys { get; init; }
 
         public Task<PollAnswer>? Poll { get; set; }
     }
