@@ -140,6 +140,23 @@ public sealed class StepTests
         Assert.Equal(step, Next(region, Goal.OfSplit(2), Region(2, 1, Three, $"{boundary}..", movedMebibytes)));
     }
 
+    /// <summary>With a first key, the search for a chunk would move all keys of the region.</summary>
+    [Fact]
+    public void Split_does_not_aim_at_a_middle_within_keys_that_stay_together()
+    {
+        _placement.Apply(new SetRule(TestPlacement.Rule(string.Empty, keepTogether: 2)));
+        var region = new PresentRegion
+        {
+            Region = 1,
+            Store = 1,
+            Members = Three,
+            Range = TestPlacement.Keys("..")?.Range,
+            Bytes = 130 << 20,
+            MiddleKey = "t/big/m"u8.ToArray(),
+        };
+        Assert.Equal("MoveChunk 2 at the end", Next(region, Goal.OfSplit(2), Region(2, 1, Three, null, 0)));
+    }
+
     [Theory]
     [InlineData("a/1/m", "MoveChunk 2 at the end")]
     [InlineData("a/1/", "Reached")]

@@ -35,15 +35,18 @@ public sealed class ChunkTests
             .Append(first).Select(TestRegion.Bytes).ToArray();
         var middle = RangeMiddle.Find(range, part => keys.Count(key => part.Contains(key.Span)) * 100_000L);
         Assert.NotNull(middle);
-        Assert.InRange(keys.Count(key => key.Span.SequenceCompareTo(middle) < 0), 375, 501);
+        Assert.InRange(keys.Count(key => key.Span.SequenceCompareTo(middle) < 0), 375, 626);
     }
 
-    [Fact]
-    public void Middle_of_a_range_does_not_divide_one_of_many_prefixes()
+    [Theory]
+    [InlineData("bucket/5", 100, 100, 100, 100, 100, 100, 100, 100, 100, 100, 100)]
+    [InlineData("bucket/2", 300, 250, 450)]
+    public void Middle_of_a_range_prefers_the_boundary_of_a_prefix(string expected, params int[] sizes)
     {
-        var keys = Enumerable.Range(0, 1100).Select(key => Bytes($"bucket/{key / 100:x}/{key:D4}")).ToArray();
+        var keys = sizes.SelectMany((size, bucket) =>
+            Enumerable.Range(0, size).Select(key => Bytes($"bucket/{bucket:x}/{key:D4}"))).ToArray();
         var middle = RangeMiddle.Find(KeyRange.All, part => keys.Count(key => part.Contains(key.Span)) * 100_000L);
-        Assert.Equal("bucket/5", Text(middle));
+        Assert.Equal(expected, Text(middle));
     }
 
     [Fact]

@@ -31,6 +31,12 @@ internal static class RangeMiddle
             {
                 return before <= total / 4 * 3 ? key : null;
             }
+
+            byte[] next = [.. key[..^1], unchecked((byte)(key[^1] + 1))];
+            if (next[^1] > 0 && SizeBefore(next) <= total / 8 * 5)
+            {
+                return next;
+            }
         }
 
         return null;

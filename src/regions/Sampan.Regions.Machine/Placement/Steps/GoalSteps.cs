@@ -181,7 +181,11 @@ internal static class GoalSteps
         }
 
         var parts = new RuleTable(state.Rules).Find(keys.Start).KeepTogether;
-        var end = goal.Key ?? FindMiddle(region, keys, goal, parts);
+        var middle = goal.IsOneChunk ? null : region.MiddleKey?.ToArray();
+
+        // The sizes of both regions are hard to compare: the old region includes overwritten values, and the keys of
+        // the new region are not compressed yet. So a split ends at the middle key, if a region can begin there.
+        var end = goal.Key ?? (middle is not null && KeyGroups.MayBeginWith(middle, parts) ? middle : null);
         if (end is not null && keys.CanDivideAt(end))
         {
             return MoveChunk(firstKey: end);
@@ -193,9 +197,15 @@ internal static class GoalSteps
         }
 
         // More keys than a chunk has can stay together. The split goes on until all of them have moved.
-        var isBetweenGroups = target.Range is { } range && KeyGroups.MayBeginWith(range.Start.Span, parts);
-        var hasEnough = end is not null || goal.IsOneChunk || target.Bytes >= region.Bytes;
-        return isBetweenGroups && hasEnough ? new RegionStep { Kind = StepKind.Reached } : MoveChunk(firstKey: null);
+        if (target.Range is not { } range || !KeyGroups.MayBeginWith(range.Start.Span, parts))
+        {
+            return MoveChunk(firstKey: null);
+        }
+
+        var hasMiddle = middle is not null && range.Contains(middle);
+        return hasMiddle || goal.IsOneChunk || target.Bytes >= region.Bytes
+            ? new RegionStep { Kind = StepKind.Reached }
+            : MoveChunk(firstKey: null);
 
         RegionStep MoveChunk(byte[]? firstKey) => new()
         {
@@ -205,19 +215,6 @@ internal static class GoalSteps
             FirstKey = firstKey,
             KeepTogether = parts,
         };
-    }
-
-    // The sizes of both regions are hard to compare: the old one includes overwritten values, and the keys of the new
-    // one are not compressed yet. So they decide only if this returns null.
-    private static byte[]? FindMiddle(PresentRegion region, KeyBounds keys, Goal goal, int parts)
-    {
-        if (goal.IsOneChunk || region.MiddleKey is not { } middle)
-        {
-            return null;
-        }
-
-        var start = KeyGroups.StartOf(middle.Span, parts);
-        return start.SequenceCompareTo(keys.Start) > 0 ? start.ToArray() : null;
     }
 
     private static RegionStep OfMerge(PlacementState state, PresentRegion region, Goal goal, PresentRegion? target)

@@ -23,7 +23,7 @@ internal sealed class PresentRegion
     /// <summary>Its estimated size.</summary>
     public required long Bytes { get; init; }
 
-    /// <summary>The key that divided its size in halves when its split began; null if that is unknown.</summary>
+    /// <summary>The key that divides it in halves, with the keys that its split has moved; null if unknown.</summary>
     public ReadOnlyMemory<byte>? MiddleKey { get; init; }
 
     /// <summary>Whether it has an open move.</summary>
