@@ -142,7 +142,7 @@ public sealed class DnsServerTests : IAsyncLifetime
 
         var serving = isStream
             ? connections.ServeAsync(socket, stop.Token)
-            : new DnsDatagrams(responder, _time, lines).ServeAsync(socket, stop.Token);
+            : new DnsDatagrams(responder, TimeProvider.System, lines).ServeAsync(socket, stop.Token);
 
         using var failing = await SendAsync(_query);
         await lines.WhenAsync("DNS query has failed");

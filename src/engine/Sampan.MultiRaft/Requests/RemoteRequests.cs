@@ -233,7 +233,7 @@ internal sealed class RemoteRequests
             var reason = $"store {_store.Options.Store} failed to answer a request of store {to}";
             _store.Observer.OnRemark($"{reason}: {exception}");
             result = new ControlResult(
-                IsDone: false, RaftErrorCode.ReadFailed, RequestOutcome.Unknown, $"{reason}: {exception.Message}");
+                IsDone: false, RaftErrorCode.Unavailable, RequestOutcome.Unknown, $"{reason}: {exception.Message}");
         }
 
         _store.Transport.Send(to, StoreMessage.Of(new ForwardedProposal

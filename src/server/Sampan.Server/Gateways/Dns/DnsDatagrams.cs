@@ -70,6 +70,7 @@ internal sealed class DnsDatagrams(DnsResponder responder, TimeProvider time, IL
             catch (Exception exception)
             {
                 Log.QueryFailed(logger, exception);
+                await DnsServer.PauseAsync(time, stop).ConfigureAwait(false);
             }
         }
 
