@@ -19,7 +19,7 @@ internal static class TypedSnapshotFiles
     /// <summary>The <see cref="SnapshotNotes"/>. Absent in a snapshot of version 0.2 or earlier.</summary>
     public const string Notes = "notes";
 
-    // JSON is parsed much faster from one part than from many.
+    // The serializer parses JSON of one part once, and JSON of several parts twice.
     private const int PartBytesMax = 1 << 30;
 
     /// <summary>The error for a snapshot without a state.</summary>

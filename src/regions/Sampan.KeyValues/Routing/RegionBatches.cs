@@ -32,7 +32,7 @@ internal sealed class RegionBatches(
     /// <summary>The command of a batch of writes. For steps, the operand of each item is the encoded step.</summary>
     public RegionCommandKind Kind { get; init; } = RegionCommandKind.WriteEach;
 
-    /// <summary>Whether a caller can have several of these requests for one write.</summary>
+    /// <summary>Whether the requests are steps of writes across regions, and not whole writes.</summary>
     public bool IsOfSteps { get; init; }
 
     private bool IsWrite => unsettled is not null;
