@@ -106,7 +106,8 @@ public sealed class DevTests : IDisposable
         await SucceedAsync(endpoint, "member", "remove", "store1");
 
         // Otherwise the next failure could cost the placement group its majority.
-        using var client = new SampanClient($"http://{endpoint}");
+        using var client = new SampanClient(
+            new SampanClientOptions { Addresses = [$"http://{endpoint}"], RequestTimeout = TimeSpan.FromMinutes(1) });
         var placement = await client.Group(1UL << 32).ReadStatusAsync();
         Assert.Equal(2, placement.Configuration.Members.Length);
         again.Signal("-INT");

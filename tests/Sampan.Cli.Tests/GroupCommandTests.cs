@@ -68,7 +68,7 @@ public sealed class GroupCommandTests : IDisposable
     {
         await using var host = await StoreHost.StartAsync(
             _folder, options => options.RequestTimeout = TimeSpan.FromMinutes(2));
-        using var client = new SampanClient(host.Address);
+        using var client = host.Connect();
         await client.Group(1, Counter.NewCommands()).ProposeAsync(new Counter.Add(5));
         Assert.Equal("Store 1 has priority 7 in the elections of group 1.", await RunAsync("priority", "1", "7"));
         Assert.Equal("Store 1 has priority 7 in the elections of group 1.", await RunAsync("priority", "1", "7"));
@@ -92,7 +92,7 @@ public sealed class GroupCommandTests : IDisposable
         var second = Path.Combine(_folder, "second.backup");
         await using (var host = await StoreHost.StartAsync(_folder))
         {
-            using var client = new SampanClient(host.Address);
+            using var client = host.Connect();
             await client.Group(1, Counter.NewCommands()).ProposeAsync(new Counter.Add(5));
             await client.Group(2, Counter.NewCommands()).ProposeAsync(new Counter.Add(1));
             string[] endpoint = ["--endpoint", host.Address];
@@ -112,7 +112,7 @@ public sealed class GroupCommandTests : IDisposable
         await using (var host = await StoreHost.StartAsync(
             Path.Combine(_folder, "new"), options => options.Cluster = cluster))
         {
-            using var client = new SampanClient(host.Address);
+            using var client = host.Connect();
             Assert.Equal(6, await client.Group(1, Counter.NewCommands()).ProposeAsync(new Counter.Add(1)));
         }
 

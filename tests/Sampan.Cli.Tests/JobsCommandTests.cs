@@ -91,7 +91,7 @@ public sealed class JobsCommandTests(SharedClusters clusters)
     private static IHost HostOf(Cluster cluster, JobSteps steps)
     {
         var builder = Host.CreateEmptyApplicationBuilder(new HostApplicationBuilderSettings());
-        builder.Services.AddSingleton(steps).AddEtcdClient(cluster.Addresses[0].ToString()).AddQuartz(quartz =>
+        builder.Services.AddSingleton(steps).AddPatientEtcdClient(cluster.Addresses[0].ToString()).AddQuartz(quartz =>
         {
             quartz.ConfigureScheduler(
                 scheduler => (scheduler.InstanceName, scheduler.InstanceId) = ("reports", "here"));

@@ -13,8 +13,12 @@ public sealed class LocksCommandTests(SharedClusters clusters)
         var cluster = await clusters.GetAsync(ServerKind.Sampan);
         string[] line = ["locks", "--root", "/held", "--endpoints", cluster.Addresses[0].Authority];
         Assert.Equal("No lock is held.\n", (await CommandRun.OfAsync(line)).Output);
-        using var connection = new EtcdConnection(
-            new EtcdClientOptions { Endpoints = { $"{cluster.Addresses[0]}" }, Root = "/held" });
+        using var connection = new EtcdConnection(new EtcdClientOptions
+        {
+            Endpoints = { $"{cluster.Addresses[0]}" },
+            Root = "/held",
+            RequestTimeout = TimeSpan.FromMinutes(1),
+        });
         await using var session = new EtcdSharedSession(connection);
         await using var held = await new EtcdLockProvider(connection, session).CreateLock("a/b").AcquireAsync();
         await cluster.PutAsync("/held/locks/a%2Fb/0-1", """{"host":"next","process":7}""");

@@ -22,7 +22,7 @@ public sealed class QuotasCommandTests(SharedClusters clusters)
         {
             Args = ["--Q:api:Permits=3", "--Q:api:Window=1h", "--Q:api:Partitions=3", "--Q:load:PerSecond=50"],
         });
-        builder.Services.AddEtcdClient($"http://{_endpoint}", options => options.Root = "/used")
+        builder.Services.AddPatientEtcdClient($"http://{_endpoint}", options => options.Root = "/used")
             .AddSampanQuotas(builder.Configuration.GetSection("Q"));
         using var host = builder.Build();
         await host.StartAsync();

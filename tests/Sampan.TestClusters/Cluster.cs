@@ -51,6 +51,7 @@ public sealed class Cluster : IAsyncDisposable
     public EtcdConnection Connect() => new(new EtcdClientOptions
     {
         Endpoints = [.. Addresses.Select(address => address.ToString())],
+        RequestTimeout = TimeSpan.FromMinutes(1),
     });
 
     /// <summary>Writes a key, whatever it has. Returns the revision.</summary>

@@ -163,7 +163,11 @@ public sealed partial class QueueCommandTests : IDisposable
         await RunAsync("topics create orders.packing.retry");
         Assert.Contains("ID", await FailAsync("consumers skip packing orders "));
 
-        using var handler = new EtcdConnection(new EtcdClientOptions { Endpoints = { _endpoint } });
+        using var handler = new EtcdConnection(new EtcdClientOptions
+        {
+            Endpoints = { _endpoint },
+            RequestTimeout = TimeSpan.FromMinutes(1),
+        });
         await using var requests = new KeyRangeCache(handler, EtcdRange.Prefix("/sampan/skips/packing/orders/"));
         await requests.ReadNextAsync(default);
         var skipping = RunAsync("consumers skip packing orders a/1");

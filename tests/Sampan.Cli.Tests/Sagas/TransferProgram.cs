@@ -20,7 +20,7 @@ internal sealed class TransferProgram : IAsyncDisposable
     {
         var builder = Host.CreateEmptyApplicationBuilder(new HostApplicationBuilderSettings());
         builder.Services.AddSingleton(new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously));
-        builder.Services.AddEtcdClient(cluster.Addresses[0].ToString(), options => options.Root = root)
+        builder.Services.AddPatientEtcdClient(cluster.Addresses[0].ToString(), options => options.Root = root)
             .AddSaga<Transfer>("transfer", saga => _ = waits
                 ? saga.Step<Withdraw, int>("withdraw").WaitFor("approval", TimeSpan.FromDays(3))
                 : saga.Step<Withdraw>("withdraw").Step<Deposit>("deposit"));

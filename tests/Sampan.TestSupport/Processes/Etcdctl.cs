@@ -17,10 +17,13 @@ public static partial class Etcdctl
         var start = new ProcessStartInfo(
             "etcdctl", [$"--endpoints={endpoints}", .. command.Split(' ', StringSplitOptions.RemoveEmptyEntries)]);
         start.Environment["ETCDCTL_API"] = "3";
+
+        // A busy computer can exceed the default of 5 s. A limit in the command comes later, so it has priority.
+        start.ArgumentList.Insert(0, "--command-timeout=1m");
         if (command.StartsWith("--user ", StringComparison.Ordinal))
         {
             // This limit includes the login, whose password hash can take longer than the default of 2 s.
-            start.ArgumentList.Insert(0, "--dial-timeout=20s");
+            start.ArgumentList.Insert(0, "--dial-timeout=1m");
         }
 
         foreach (var (name, value) in variables)

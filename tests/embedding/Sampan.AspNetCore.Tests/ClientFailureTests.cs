@@ -50,6 +50,7 @@ public sealed class ClientFailureTests : IDisposable
         await using var client = new SampanClient(new SampanClientOptions
         {
             Addresses = { host.Address },
+            RequestTimeout = StoreHost.RequestTimeout,
             Channel = channel =>
             {
                 channel.UnsafeUseInsecureChannelCallCredentials = true;
@@ -70,8 +71,12 @@ public sealed class ClientFailureTests : IDisposable
     {
         await using var host = await StoreHost.StartAsync(_folder);
         using var handler = new ParentRecorder { InnerHandler = new SocketsHttpHandler { UseProxy = false } };
-        await using var client = new SampanClient(
-            new SampanClientOptions { Addresses = { host.Address }, Channel = one => one.HttpHandler = handler });
+        await using var client = new SampanClient(new SampanClientOptions
+        {
+            Addresses = { host.Address },
+            RequestTimeout = StoreHost.RequestTimeout,
+            Channel = one => one.HttpHandler = handler,
+        });
         using var span = new Activity("request").AddBaggage("größe", "groß").Start();
         await client.Group(1, Counter.NewCommands()).ProposeAsync(new Counter.Add(1));
         Assert.Equal(span.Id, handler.Parent);
@@ -81,7 +86,7 @@ public sealed class ClientFailureTests : IDisposable
     public async Task An_unknown_command_is_refused_and_the_group_continues()
     {
         await using var host = await StoreHost.StartAsync(_folder);
-        await using var client = new SampanClient(host.Address);
+        await using var client = host.Connect();
         var counter = client.Group(1, Counter.NewCommands().Command<Counter.Subtract>("subtract"));
         var failure = await Assert.ThrowsAsync<RaftException>(
             async () => await counter.ProposeAsync(new Counter.Subtract(1)));
@@ -94,7 +99,7 @@ public sealed class ClientFailureTests : IDisposable
     public async Task A_group_that_does_not_exist_is_named()
     {
         await using var host = await StoreHost.StartAsync(_folder);
-        await using var client = new SampanClient(host.Address);
+        await using var client = host.Connect();
         var failure = await Assert.ThrowsAsync<RaftException>(
             async () => await client.Group(7, Counter.NewCommands()).ProposeAsync(new Counter.Add(1)));
         Assert.Contains("UnknownGroup NotApplied", Describe(failure), StringComparison.Ordinal);

@@ -17,7 +17,7 @@ public sealed class ClientTests : IDisposable
     public async Task A_client_proposes_and_reads()
     {
         await using var host = await StoreHost.StartAsync(_folder);
-        await using var client = new SampanClient(host.Address);
+        await using var client = host.Connect();
         var counter = client.Group(1, Counter.NewCommands());
         Assert.Equal(5, await counter.ProposeAsync(new Counter.Add(5)));
         Assert.Equal(7, await counter.ProposeAsync(new Counter.Add(2)));
@@ -25,6 +25,19 @@ public sealed class ClientTests : IDisposable
         var refusal = await Assert.ThrowsAsync<CommandException>(
             async () => await counter.ProposeAsync(new Counter.Add(-1)));
         Assert.Equal("only positive numbers", refusal.Message);
+    }
+
+    [Fact]
+    public async Task A_client_needs_only_an_address()
+    {
+        await using var host = await StoreHost.StartAsync(_folder);
+        await using var patient = host.Connect();
+        await patient.Group(1, Counter.NewCommands()).ProposeAsync(new Counter.Add(5));
+        await using var created = new SampanClient(host.Address);
+        await using var provider = new ServiceCollection().AddSampanClient(host.Address).BuildServiceProvider();
+
+        Assert.Equal(5, await ReadTotalAsync(created));
+        Assert.Equal(5, await ReadTotalAsync(provider.GetRequiredService<SampanClient>()));
     }
 
     [Fact]
@@ -52,7 +65,9 @@ public sealed class ClientTests : IDisposable
         await using var host = await StoreHost.StartAsync(_folder);
         using var lines = new LogLines();
         var services = new ServiceCollection().AddLogging(logging => logging.AddProvider(lines));
-        await using var provider = services.AddSampanClient(host.Address).BuildServiceProvider();
+        services.AddSampanClient(
+            options => (options.Addresses, options.RequestTimeout) = ([host.Address], StoreHost.RequestTimeout));
+        await using var provider = services.BuildServiceProvider();
         var counter = provider.GetRequiredService<SampanClient>().Group(2, Counter.NewCommands());
         Assert.Equal(5, await counter.ProposeAsync(new Counter.Add(5)));
         Assert.DoesNotContain(lines.All, line => line.Contains("HTTP request", StringComparison.Ordinal));
@@ -62,7 +77,7 @@ public sealed class ClientTests : IDisposable
     public async Task A_client_refuses_a_command_whose_JSON_loses_something()
     {
         await using var host = await StoreHost.StartAsync(_folder);
-        await using var client = new SampanClient(host.Address);
+        await using var client = host.Connect();
         var counter = client.Group(2, Counter.NewCommands().Command<Pile>("pile"));
 
         // The store does not know the command, so only the client can have found the loss.
@@ -155,6 +170,22 @@ public sealed class ClientTests : IDisposable
         Addresses = [.. hosts.Select(host => host.Address)],
         RequestTimeout = TimeSpan.FromMinutes(1),
     });
+
+    private static async Task<long> ReadTotalAsync(SampanClient client)
+    {
+        var counter = client.Group(1, Counter.NewCommands());
+        for (var left = 20; ; left--)
+        {
+            try
+            {
+                return await counter.ReadAsync(new Counter.Total());
+            }
+            catch (RaftException failure) when (failure.Code == RaftErrorCode.TimedOut && left > 0)
+            {
+                // A busy computer can exceed the default limit.
+            }
+        }
+    }
 
     private static int LeaderOf(GroupStatus status) =>
         status.Configuration.TryGetMember(status.Leader, out var leader) ? (int)leader.Store.Value : 0;

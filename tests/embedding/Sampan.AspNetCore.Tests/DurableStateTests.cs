@@ -16,7 +16,7 @@ public sealed class DurableStateTests : IDisposable
     {
         var commands = new CommandSet<Stock>().Command<Stock.Add>("add").Query<Stock.Get>("get");
         await using var host = await StoreHost.StartAsync(_folder, groups: groups => groups.AddGroup(3, commands));
-        await using var client = new SampanClient(host.Address);
+        await using var client = host.Connect();
         var stock = client.Group(3, commands);
         var id = new CommandId("order", TimeSpan.FromHours(1));
         Assert.Equal(5, await stock.ProposeAsync(new Stock.Add("a", 5), id));

@@ -18,6 +18,9 @@ internal sealed class StoreHost : IAsyncDisposable
 
     private StoreHost(WebApplication app) => _app = app;
 
+    /// <summary>The limit of the store and its clients. A busy computer can exceed the default.</summary>
+    public static TimeSpan RequestTimeout => TimeSpan.FromMinutes(1);
+
     /// <summary>The address for clients.</summary>
     public string Address => _app.Urls.Single();
 
@@ -58,6 +61,7 @@ internal sealed class StoreHost : IAsyncDisposable
             kestrel => kestrel.Listen(IPAddress.Loopback, 0, listen => listen.Protocols = protocols));
         var declared = builder.AddSampan(options =>
         {
+            options.RequestTimeout = RequestTimeout;
             configure?.Invoke(options);
             options.DataPath = Path.Combine(folder, $"store-{options.Store}");
         }).AddGroup(1, Counter.NewCommands()).Groups.AddGroup(2, Counter.NewCommands()).Groups;
@@ -77,6 +81,10 @@ internal sealed class StoreHost : IAsyncDisposable
         await app.StartAsync();
         return new StoreHost(app);
     }
+
+    /// <summary>Creates a client of this program.</summary>
+    public SampanClient Connect() =>
+        new(new SampanClientOptions { Addresses = [Address], RequestTimeout = RequestTimeout });
 
     /// <summary>Stops the program with its store. Can be called again.</summary>
     public async ValueTask DisposeAsync()

@@ -44,7 +44,7 @@ public sealed class StreamTests : IDisposable
     public async Task An_ID_is_applied_once_for_clients_and_stores()
     {
         await using var host = await StoreHost.StartAsync(_folder);
-        await using var client = new SampanClient(host.Address);
+        await using var client = host.Connect();
         var remote = client.Group(1, Counter.NewCommands());
         var local = host.Services.GetRequiredService<SampanStore>().Group<Counter>(1);
         var id = new CommandId("order-1", TimeSpan.FromHours(1));
@@ -63,7 +63,7 @@ public sealed class StreamTests : IDisposable
     public async Task A_command_that_the_endpoint_cannot_receive_prevents_no_read()
     {
         await using var host = await StoreHost.StartAsync(_folder);
-        await using var client = new SampanClient(host.Address);
+        await using var client = host.Connect();
         var counter = client.Group(1, Counter.NewCommands().Command<Upload>("upload"));
 
         var failure = await Assert.ThrowsAsync<RaftException>(
@@ -77,7 +77,7 @@ public sealed class StreamTests : IDisposable
     public async Task A_caller_can_block_on_its_result()
     {
         await using var host = await StoreHost.StartAsync(_folder);
-        await using var client = new SampanClient(host.Address);
+        await using var client = host.Connect();
         var counter = client.Group(1, Counter.NewCommands());
 
 #pragma warning disable CA2012, xUnit1031 // Applications do this, although .NET does not promise that it works.
@@ -89,7 +89,7 @@ public sealed class StreamTests : IDisposable
     public async Task Each_call_of_a_disposed_client_gets_an_exception_of_its_own()
     {
         await using var host = await StoreHost.StartAsync(_folder);
-        var client = new SampanClient(host.Address);
+        var client = host.Connect();
         var counter = client.Group(1, Counter.NewCommands());
         await counter.ProposeAsync(new Counter.Add(1));
         await client.DisposeAsync();
@@ -108,7 +108,8 @@ public sealed class StreamTests : IDisposable
         await using var host = await StoreHost.StartAsync(_folder);
         var watcher = new Watcher(hasRuns);
         var services = new ServiceCollection().AddSampanClient(
-            options => options.Addresses.Add(host.Address), grpc => grpc.AddInterceptor(() => watcher));
+            options => (options.Addresses, options.RequestTimeout) = ([host.Address], StoreHost.RequestTimeout),
+            grpc => grpc.AddInterceptor(() => watcher));
         await using var provider = services.BuildServiceProvider();
         var counter = provider.GetRequiredService<SampanClient>().Group(1, Counter.NewCommands());
 

@@ -89,7 +89,7 @@ public sealed class WebServiceTests : IDisposable
         await using var host = await StoreHost.StartAsync(
             _folder,
             endpoints: app => _ = isAnonymous ? app.MapSampan().AllowAnonymous() : app.MapSampan());
-        await using var client = new SampanClient(host.Address);
+        await using var client = host.Connect();
         var failure = await Record.ExceptionAsync(async () => await client.Group(1).ReadStatusAsync());
         Assert.Equal(!isAnonymous, $"{failure}".Contains("needs RequireAuthorization", StringComparison.Ordinal));
     }
@@ -109,7 +109,7 @@ public sealed class WebServiceTests : IDisposable
                 ((IApplicationBuilder)app).Properties["__AuthorizationMiddlewareSet"] = true;
                 app.MapSampan();
             });
-        await using var client = new SampanClient(host.Address);
+        await using var client = host.Connect();
 
         var failure = await Record.ExceptionAsync(async () => await client.Group(1).ReadStatusAsync());
 

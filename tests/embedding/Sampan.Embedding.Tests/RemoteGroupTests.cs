@@ -77,6 +77,7 @@ public sealed class RemoteGroupTests : IDisposable
             Founders = [1],
             DataPath = Path.Combine(_folder, $"{store}"),
             ElectionTimeout = TimeSpan.FromMilliseconds(500),
+            RequestTimeout = TimeSpan.FromMinutes(1),
         },
         groups => groups.Add(new Range()));
 

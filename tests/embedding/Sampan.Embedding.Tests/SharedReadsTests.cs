@@ -95,7 +95,8 @@ public sealed class SharedReadsTests : ICompletionQueue, IAsyncLifetime
     void ICompletionQueue.Enqueue(ICompletion completion) => _completions.Enqueue(completion);
 
     public async Task InitializeAsync() => _store = await SampanStore.StartAsync(
-        new SampanOptions { DataPath = _folder }, groups => groups.AddGroup<Counter>(1).Command<Counter.Add>("add"));
+        new SampanOptions { DataPath = _folder, RequestTimeout = TimeSpan.FromMinutes(1) },
+        groups => groups.AddGroup<Counter>(1).Command<Counter.Add>("add"));
 
     public async Task DisposeAsync()
     {

@@ -39,7 +39,12 @@ public sealed class TelemetryTests : IDisposable
         ActivitySource.AddActivityListener(activities);
 
         await using var store = await SampanStore.StartAsync(
-            new SampanOptions { DataPath = _folder, ElectionTimeout = TimeSpan.FromMilliseconds(200) },
+            new SampanOptions
+            {
+                DataPath = _folder,
+                ElectionTimeout = TimeSpan.FromMilliseconds(200),
+                RequestTimeout = TimeSpan.FromMinutes(1),
+            },
             groups => groups.AddGroup<Counter>(7).Command<Counter.Add>("add"));
         await store.Group<Counter>().ProposeAsync(new Counter.Add(1));
         await store.Group<Counter>().ReadAsync(state => state.Sum);

@@ -84,6 +84,7 @@ public sealed class SampanClientTests
         await using var client = new SampanClient(new SampanClientOptions
         {
             Addresses = { "http://a:1", "http://b:1" },
+            RequestTimeout = TimeSpan.FromMinutes(1),
             Channel = channel => channel.HttpHandler = handler,
         });
         var status = await client.Group(1).ReadStatusAsync();

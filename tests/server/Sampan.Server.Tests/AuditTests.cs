@@ -23,7 +23,8 @@ public sealed class AuditTests : IDisposable
         await using var member = await new TestStore(QueueMembers.OptionsOf(1, _folder)[0]).StartAsync();
         var address = member.Options.ClientUrls[0];
         using var kafka = new KafkaSocket(member);
-        using var client = new SampanClient(address);
+        using var client = new SampanClient(
+            new SampanClientOptions { Addresses = [address], RequestTimeout = TimeSpan.FromMinutes(1) });
         await kafka.CreateTopicAsync("a");
         await kafka.CreateTopicAsync("b.g.dead");
         await kafka.ProduceAsync("a");

@@ -12,8 +12,12 @@ public sealed class ClusterAlarmsTests(SharedClusters clusters) : IClassFixture<
     public async Task An_alarm_lasts_as_long_as_it_has_causes(ServerKind kind)
     {
         var cluster = await clusters.GetAsync(kind);
-        using var connection = new EtcdConnection(
-            new EtcdClientOptions { Endpoints = [cluster.Addresses[0].ToString()], Root = "/alarm-tests" });
+        using var connection = new EtcdConnection(new EtcdClientOptions
+        {
+            Endpoints = [cluster.Addresses[0].ToString()],
+            Root = "/alarm-tests",
+            RequestTimeout = TimeSpan.FromMinutes(1),
+        });
         var alarms = new ClusterAlarms(connection);
         await alarms.RaiseAsync("backup", "disk full", "nas1");
         await alarms.RaiseAsync("backup", "disk full", "nas2");

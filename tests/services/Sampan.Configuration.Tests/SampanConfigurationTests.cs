@@ -319,8 +319,13 @@ public sealed class SampanConfigurationTests(SharedClusters clusters) : IDisposa
             TestUsers.PermissionOf(Permission.Types.Type.Readwrite, "/sampan/applied/rights/"));
         await cluster.CallAsync<AuthEnableRequest, AuthEnableResponse>(new());
         var address = cluster.Addresses[0].ToString();
-        using var connection = new EtcdConnection(
-            new EtcdClientOptions { Endpoints = [address], UserName = "root", Password = "secret" });
+        using var connection = new EtcdConnection(new EtcdClientOptions
+        {
+            Endpoints = [address],
+            UserName = "root",
+            Password = "secret",
+            RequestTimeout = TimeSpan.FromMinutes(1),
+        });
         await PublishAsync(connection, "rights", "Greeting=Hello");
         using var program = TestProgram.Start(address, _folder, ["rights"], options =>
             options.Cluster = options.Cluster with { UserName = "rights", Password = "secret" });

@@ -31,6 +31,7 @@ internal sealed class TestProgram : IDisposable
             Cluster = new EtcdClientOptions { Endpoints = [address] },
             Documents = documents,
             Instance = "one",
+            StartTimeout = TimeSpan.FromMinutes(1),
             LoggerFactory = program.Lines.Factory(),
         };
         configure?.Invoke(options);

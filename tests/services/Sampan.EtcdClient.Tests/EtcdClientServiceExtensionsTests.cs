@@ -20,7 +20,7 @@ public sealed class EtcdClientServiceExtensionsTests(SharedClusters clusters) : 
         var cluster = await clusters.GetAsync(kind);
         using var observer = cluster.Connect();
         EtcdConnection connection;
-        await using (var program = new ServiceCollection().AddEtcdClient(cluster.Addresses[0].ToString())
+        await using (var program = new ServiceCollection().AddPatientEtcdClient(cluster.Addresses[0].ToString())
             .BuildServiceProvider())
         {
             connection = program.GetRequiredService<EtcdConnection>();

@@ -54,9 +54,10 @@ public sealed class EtcdConnectionTests(SharedClusters clusters) : IClassFixture
 
         var all = await connection.ReadAsync(EtcdRange.Prefix("pages/"), default);
         Assert.Equal(7, all.All.Count);
+        var limits = CallLimits.Once with { Total = TimeSpan.FromMinutes(1) };
         foreach (var pageKeys in new[] { 1, 3, 7, 8 })
         {
-            var pages = await connection.ReadAsync(EtcdRange.Prefix("pages/"), pageKeys, CallLimits.Once, default);
+            var pages = await connection.ReadAsync(EtcdRange.Prefix("pages/"), pageKeys, limits, default);
             Assert.Equal(TextOf(all), TextOf(pages));
             Assert.True(pages.Revision >= all.Revision);
         }
@@ -69,7 +70,11 @@ public sealed class EtcdConnectionTests(SharedClusters clusters) : IClassFixture
     {
         var cluster = await clusters.GetAsync(kind);
         await using var link = new Link(cluster.Addresses[0]);
-        using var connection = new EtcdConnection(new EtcdClientOptions { Endpoints = { link.Address } });
+        using var connection = new EtcdConnection(new EtcdClientOptions
+        {
+            Endpoints = { link.Address },
+            RequestTimeout = TimeSpan.FromMinutes(1),
+        });
         await connection.ReadAsync(EtcdRange.Key("lost"), default);
         using var observer = cluster.Connect();
         await using var observed = new KeyRangeCache(observer, EtcdRange.Key("lost"));
@@ -114,6 +119,7 @@ public sealed class EtcdConnectionTests(SharedClusters clusters) : IClassFixture
         using var connection = new EtcdConnection(new EtcdClientOptions
         {
             Endpoints = { $"127.0.0.1:{unused}", cluster.Addresses[0].ToString() },
+            RequestTimeout = TimeSpan.FromMinutes(1),
         });
         Assert.Empty((await connection.ReadAsync(EtcdRange.Prefix("none/"), default)).All);
     }
@@ -145,6 +151,7 @@ public sealed class EtcdConnectionTests(SharedClusters clusters) : IClassFixture
             Endpoints = { cluster.Addresses[0].ToString() },
             UserName = "root",
             Password = "secret",
+            RequestTimeout = TimeSpan.FromMinutes(1),
         };
         using var connection = new EtcdConnection(options);
         // Without users, the name is ignored.
@@ -185,7 +192,7 @@ public sealed class EtcdConnectionTests(SharedClusters clusters) : IClassFixture
                 RequestTimeout = TimeSpan.Zero,
             };
             await store.PutAsync("a", "1");
-            using var connection = new EtcdConnection(options);
+            using var connection = new EtcdConnection(options with { RequestTimeout = TimeSpan.FromMinutes(1) });
             Assert.Equal(["a=1"], TextOf(await connection.ReadAsync(EtcdRange.Prefix(string.Empty), default)));
 
             using var untrusting = new EtcdConnection(options with { TrustedCaFile = null });

@@ -20,7 +20,11 @@ public sealed class RandomChangesTests(SharedClusters clusters) : IClassFixture<
     {
         var cluster = await clusters.GetAsync(kind);
         await using var link = new Link(cluster.Addresses[0]);
-        using var connection = new EtcdConnection(new EtcdClientOptions { Endpoints = { link.Address } });
+        using var connection = new EtcdConnection(new EtcdClientOptions
+        {
+            Endpoints = { link.Address },
+            RequestTimeout = TimeSpan.FromMinutes(1),
+        });
         await using var cache = new KeyRangeCache(connection, EtcdRange.Prefix("random/"));
         var changing = ChangeAsync(cluster, link);
         var seen = new Dictionary<string, string>();

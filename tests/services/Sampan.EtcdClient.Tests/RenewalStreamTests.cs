@@ -19,7 +19,11 @@ public sealed class RenewalStreamTests(SharedClusters clusters) : IClassFixture<
     {
         var cluster = await clusters.GetAsync(kind);
         await using var link = new Link(cluster.Addresses[0]);
-        using var connection = new EtcdConnection(new EtcdClientOptions { Endpoints = { link.Address } });
+        using var connection = new EtcdConnection(new EtcdClientOptions
+        {
+            Endpoints = { link.Address },
+            RequestTimeout = TimeSpan.FromMinutes(1),
+        });
         await using var session = await connection.OpenSessionAsync(default);
         using var stream = new RenewalStream(session.LeaseId);
         for (var i = 0; i < Connections; i++)

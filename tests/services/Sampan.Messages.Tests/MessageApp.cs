@@ -3,6 +3,7 @@ using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
+using Sampan.TestClusters;
 using Sampan.TestSupport;
 
 namespace Sampan.Messages.Tests;
@@ -29,7 +30,7 @@ internal sealed class MessageApp : IAsyncDisposable
         builder.Configuration["SampanServices:TopicPrefix"] = environment?.Prefix;
         builder.Logging.AddProvider(Log);
         var root = environment?.Root ?? "/sampan";
-        builder.Services.AddEtcdClient(queue.Server.Endpoint, etcd => etcd.Root = root)
+        builder.Services.AddPatientEtcdClient(queue.Server.Endpoint, etcd => etcd.Root = root)
             .AddSingleton(this).AddSingleton(new ServiceName("shop"));
         add(builder.Services);
         _host = builder.Build();

@@ -9,6 +9,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Sampan.Messages.Tests.Fixture;
 using Sampan.Messaging;
 using Sampan.Outbox;
+using Sampan.TestClusters;
 
 namespace Sampan.Messages.Tests;
 
@@ -20,7 +21,7 @@ internal static class OutboxApp
 
     public static IServiceCollection Add(SharedQueue queue) => new ServiceCollection()
         .AddSingleton<IConfiguration>(new ConfigurationManager { ["SampanServices:Kafka"] = queue.Server.KafkaAddress })
-        .AddLogging().AddEtcdClient(queue.Server.Endpoint)
+        .AddLogging().AddPatientEtcdClient(queue.Server.Endpoint)
         .AddTransactions<BankContext>();
 
     public static void Configure(DbContextOptionsBuilder options, Bank bank) => bank.Configure(options, retries: false)

@@ -5,6 +5,7 @@ using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Sampan.Messages.Tests.Fixture;
+using Sampan.TestClusters;
 using KeyTransaction = store::Sampan.KeyTransaction;
 using KeyValueStore = store::Sampan.KeyValueStore;
 using KeyWrite = store::Sampan.KeyWrite;
@@ -92,7 +93,7 @@ public sealed class SendScopeTests(SharedQueue queue) : IClassFixture<SharedQueu
         });
         if (hasConnection)
         {
-            builder.Services.AddEtcdClient(queue.Server.Endpoint, etcd => etcd.Root = root);
+            builder.Services.AddPatientEtcdClient(queue.Server.Endpoint, etcd => etcd.Root = root);
         }
 
         add?.Invoke(builder.Services);

@@ -78,7 +78,7 @@ internal sealed class JobProgram : IAsyncDisposable
         string root = "/sampan")
     {
         var settings = new EtcdClientOptions { Endpoints = { address }, SessionTtl = SessionTtl, Root = root };
-        settings.RequestTimeout = requestTimeout ?? settings.RequestTimeout;
+        settings.RequestTimeout = requestTimeout ?? TimeSpan.FromMinutes(1);
         return CreateAsync(name, quartz =>
         {
             quartz.Services.AddSingleton<EarlyTime>().AddSingleton<EtcdSharedSession>().AddSingleton(

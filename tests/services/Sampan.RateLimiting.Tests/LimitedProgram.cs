@@ -30,7 +30,7 @@ internal sealed class LimitedProgram : IAsyncDisposable
     /// <param name="time">The clock; null for the real one.</param>
     /// <param name="add">Adds more to the program.</param>
     /// <param name="user">A user of <c>TestUsers</c>, if the cluster has users.</param>
-    /// <param name="requestTimeout">How long the connection retries a request; null for the default.</param>
+    /// <param name="requestTimeout">How long the connection retries a request; null for a minute.</param>
     public static async Task<LimitedProgram> StartAsync(
         string cluster,
         string[] rules,
@@ -50,11 +50,13 @@ internal sealed class LimitedProgram : IAsyncDisposable
             source.Change(rule.Split('=')[0], rule.Split('=')[1]);
         }
 
-        builder.Services.AddEtcdClient(cluster, etcd => etcd.RequestTimeout = requestTimeout ?? etcd.RequestTimeout);
+        var limit = requestTimeout ?? TimeSpan.FromMinutes(1);
+        builder.Services.AddEtcdClient(cluster, etcd => etcd.RequestTimeout = limit);
         if (time is not null || user is not null)
         {
             var password = user is null ? null : "secret";
             var options = new EtcdClientOptions { Endpoints = { cluster }, UserName = user, Password = password };
+            options.RequestTimeout = time is null ? limit : options.RequestTimeout;
             builder.Services.AddSingleton(
                 _ => new EtcdConnection(options, time ?? TimeProvider.System, NullLogger.Instance));
         }

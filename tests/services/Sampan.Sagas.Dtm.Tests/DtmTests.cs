@@ -54,7 +54,7 @@ public sealed class DtmTests(SharedClusters clusters) : IAsyncLifetime, IDisposa
         });
         var cluster = await clusters.GetAsync(ServerKind.Sampan);
         _server = await WebProgram.StartAsync(
-            builder => builder.Services.AddEtcdClient(cluster.Addresses[0].ToString()).AddDtm(Service),
+            builder => builder.Services.AddPatientEtcdClient(cluster.Addresses[0].ToString()).AddDtm(Service),
             application => application.MapDtm().AllowAnonymous());
     }
 

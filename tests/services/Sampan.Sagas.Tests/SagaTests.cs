@@ -67,7 +67,7 @@ public sealed class SagaTests(SharedClusters clusters) : IClassFixture<SharedClu
         var cluster = await clusters.GetAsync(ServerKind.Sampan);
         var log = new List<string>();
         await using var program = await WebProgram.StartAsync(builder => builder.Services
-            .AddEtcdClient(cluster.Addresses[0].ToString())
+            .AddPatientEtcdClient(cluster.Addresses[0].ToString())
             .AddSingleton(log)
             .AddSaga<string>("code", saga => saga.Step<CreateOrder>("create").Step<ShipOrder>("ship")));
         var result = await program.Services.GetRequiredService<Saga<string>>().RunAsync("a lamp");
@@ -86,7 +86,7 @@ public sealed class SagaTests(SharedClusters clusters) : IClassFixture<SharedClu
         }
 
         await using var next = await WebProgram.StartAsync(builder => builder.Services
-            .AddEtcdClient(cluster.Addresses[0].ToString())
+            .AddPatientEtcdClient(cluster.Addresses[0].ToString())
             .AddSaga<LaterTransfer>("added", saga => saga.Post("withdraw", $"{bank.Address}/withdraw")));
         var later = next.Services.GetRequiredService<Saga<LaterTransfer>>();
         Assert.Equal(SagaState.Succeeded, (await later.RunAsync(new(30.0m, "ann", "bob"), "1")).State);
@@ -101,7 +101,7 @@ public sealed class SagaTests(SharedClusters clusters) : IClassFixture<SharedClu
         await cluster.PutAsync(
             "/sampan/sagas/renamed/open/1", """{"uuid":"1","steps":[{"name":"pay"}],"input":{"total":30}}""");
         await using var program = await WebProgram.StartAsync(builder => builder.Services
-            .AddEtcdClient(cluster.Addresses[0].ToString())
+            .AddPatientEtcdClient(cluster.Addresses[0].ToString())
             .AddSaga<Transfer>("renamed", saga => saga.Post("pay", "http://127.0.0.1:1/")));
         using var connection = cluster.Connect();
         await using var alarms = new KeyRangeCache(connection, EtcdRange.Prefix("/sampan/alarms/sagas.renamed."));
@@ -149,7 +149,7 @@ public sealed class SagaTests(SharedClusters clusters) : IClassFixture<SharedClu
     {
         var cluster = await clusters.GetAsync(ServerKind.Sampan);
         return await WebProgram.StartAsync(builder => builder.Services
-            .AddEtcdClient(cluster.Addresses[0].ToString())
+            .AddPatientEtcdClient(cluster.Addresses[0].ToString())
             .AddSaga<Transfer>(name, saga => saga
                 .Post("withdraw", $"{bank.Address}/withdraw", undo: $"{bank.Address}/refund")
                 .Post("deposit", $"{bank.Address}/deposit")));

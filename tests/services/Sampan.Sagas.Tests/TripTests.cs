@@ -222,7 +222,7 @@ public sealed class TripTests(SharedClusters clusters) : IClassFixture<SharedClu
     private async Task<WebProgram> StartAsync(string url)
     {
         var address = (await clusters.GetAsync(ServerKind.Sampan)).Addresses[0].ToString();
-        return await WebProgram.StartAsync(builder => Add(builder.Services.AddEtcdClient(address), saga => saga
+        return await WebProgram.StartAsync(builder => Add(builder.Services.AddPatientEtcdClient(address), saga => saga
             .Post<Ticket>("flight", $"{url}/flight", $"{url}/cancel")
             .WithUndoBody((_, call) => call.Results.Get<Ticket>("flight"))
             .Post("hotel", $"{url}/hotel", $"{url}/leave")

@@ -355,7 +355,7 @@ public sealed class ClaimTests : IAsyncLifetime, IDisposable
     {
         var builder = Host.CreateEmptyApplicationBuilder(new() { ApplicationName = "Billing.Worker" });
         builder.Logging.AddProvider(_lines);
-        add(builder.Services.AddEtcdClient(Address, etcd =>
+        add(builder.Services.AddPatientEtcdClient(Address, etcd =>
         {
             etcd.UserName = user;
             etcd.Password = user is null ? null : "pw";

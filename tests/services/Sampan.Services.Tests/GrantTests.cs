@@ -53,8 +53,13 @@ public sealed class GrantTests : IDisposable
         Assert.Contains("--lock NAME", foreign.Message, StringComparison.Ordinal);
 
         // The user of newsletter may not even claim in the name of another service.
-        using var other = new EtcdConnection(
-            new() { Endpoints = [$"{store.Http.BaseAddress}"], UserName = "newsletter", Password = "pw" });
+        using var other = new EtcdConnection(new EtcdClientOptions
+        {
+            Endpoints = [$"{store.Http.BaseAddress}"],
+            UserName = "newsletter",
+            Password = "pw",
+            RequestTimeout = TimeSpan.FromMinutes(1),
+        });
         var claims = new Claims.NameClaims(other, new("/sampan", "test-", "payroll"));
         Claims.DeclaredName[] names = [new("saga", "salary"), new("lock", "newsletter")];
         await Assert.ThrowsAsync<EtcdException>(() => other.ReadAsync(EtcdRange.Prefix("/sampan/sagas/"), default));

@@ -56,7 +56,11 @@ public sealed class RefusalTests(SharedClusters clusters) : IClassFixture<Shared
         await using (var application = builder.Build())
         {
             await application.StartAsync();
-            using var connection = new EtcdConnection(new() { Endpoints = [address] });
+            using var connection = new EtcdConnection(new EtcdClientOptions
+            {
+                Endpoints = [address],
+                RequestTimeout = TimeSpan.FromMinutes(1),
+            });
 
             await new DocumentPublisher(connection, "limited", "ann", TimeProvider.System)
                 .PublishAsync(values => values["Quotas:orders:PerSecond"] = "0", null, null, default);

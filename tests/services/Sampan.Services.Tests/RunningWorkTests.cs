@@ -3,6 +3,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Quartz;
 using Sampan.Messages.Tests;
+using Sampan.TestClusters;
 using Sampan.TestSupport;
 
 namespace Sampan.Services.Tests;
@@ -96,7 +97,7 @@ public sealed class RunningWorkTests(SharedQueue queue) : IClassFixture<SharedQu
     {
         var builder = Host.CreateEmptyApplicationBuilder(settings: null);
         builder.Configuration.AddInMemoryCollection([new("SampanServices:Kafka", queue.Server.KafkaAddress)]);
-        builder.Services.AddEtcdClient(queue.Server.Endpoint, etcd => etcd.SessionTtl = MessageApp.Limit)
+        builder.Services.AddPatientEtcdClient(queue.Server.Endpoint, etcd => etcd.SessionTtl = MessageApp.Limit)
             .AddSingleton(_work).AddSingleton(new ServiceName(_name))
             .Configure<HostOptions>(options => options.ShutdownTimeout = 2 * MessageApp.Limit);
         add(builder.Services);

@@ -9,6 +9,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Sampan.Npgsql.Tests.Fixture;
 using Sampan.Server;
+using Sampan.TestClusters;
 using Sampan.TestSupport;
 using Sampan.TestSupport.Levels;
 
@@ -57,7 +58,7 @@ public sealed class TenantTransactionTests(Site site)
         builder.Configuration.AddSampanConfiguration(site.Endpoint, ["crm"], options => options.LastGoodFile = "");
 
         // Middleware stores the tenant in a scoped service, which a new scope does not have.
-        builder.Services.AddEtcdClient(cluster.Endpoint).AddScoped(_ => new StrongBox<string?>());
+        builder.Services.AddPatientEtcdClient(cluster.Endpoint).AddScoped(_ => new StrongBox<string?>());
         builder.AddShardedDbContext<Journal>(
             map.Name,
             services => services.GetRequiredService<StrongBox<string?>>().Value,

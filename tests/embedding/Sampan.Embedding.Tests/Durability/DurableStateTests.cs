@@ -39,7 +39,9 @@ public sealed class DurableStateTests : IDisposable
         {
             var builder = Host.CreateEmptyApplicationBuilder(new() { EnvironmentName = Environments.Development });
             builder.Services.AddSingleton(_faults);
-            builder.AddSampan(options => options.DataPath = _folder).AddGroup<Stock>(1).Command<Stock.Add>("add");
+            var limit = TimeSpan.FromMinutes(1);
+            builder.AddSampan(options => (options.DataPath, options.RequestTimeout) = (_folder, limit))
+                .AddGroup<Stock>(1).Command<Stock.Add>("add");
             using var host = builder.Build();
             await host.StartAsync();
             var stock = host.Services.GetRequiredService<Group<Stock>>();

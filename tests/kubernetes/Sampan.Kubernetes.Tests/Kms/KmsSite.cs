@@ -17,7 +17,12 @@ internal sealed class KmsSite : IDisposable
     {
         ReaderFiles.Write(Folder);
         (Cluster, Root) = (cluster, root ?? $"/{Path.GetFileName(Folder)}");
-        _options = new EtcdClientOptions { Endpoints = [$"{cluster.Addresses[0]}"], Root = Root };
+        _options = new EtcdClientOptions
+        {
+            Endpoints = [$"{cluster.Addresses[0]}"],
+            Root = Root,
+            RequestTimeout = TimeSpan.FromMinutes(1),
+        };
         Connection = new(user is null ? _options : _options with { UserName = user, Password = "secret" });
     }
 

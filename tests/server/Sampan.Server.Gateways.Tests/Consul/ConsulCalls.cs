@@ -22,6 +22,7 @@ internal sealed class ConsulCalls : IAsyncDisposable
             {
                 Endpoints = [$"{cluster.Addresses[0]}"],
                 Root = root ?? $"/{Guid.NewGuid():N}",
+                RequestTimeout = TimeSpan.FromMinutes(1),
             },
             time)
     {

@@ -125,6 +125,7 @@ public sealed class StoreConsulTests : IAsyncLifetime
         await using var consul = new ConsulCalls(new EtcdClientOptions
         {
             Endpoints = [Store.Options.ClientUrls[0]],
+            RequestTimeout = TimeSpan.FromMinutes(1),
             UserName = "other",
             Password = "secret",
         });

@@ -30,7 +30,11 @@ public sealed class SickMemberTests : IDisposable
         await QueueMembers.UntilAsync(
             () => (index = Array.FindIndex(members, one => one.Server.Queue.Leads(new(topic.Regions[0])))) >= 0);
         var (sick, well) = (members[index], members[(index + 1) % 3]);
-        using var client = new SampanClient(sick.Options.ClientUrls[0], well.Options.ClientUrls[0]);
+        using var client = new SampanClient(new SampanClientOptions
+        {
+            Addresses = [sick.Options.ClientUrls[0], well.Options.ClientUrls[0]],
+            RequestTimeout = TimeSpan.FromMinutes(1),
+        });
         using var producer = QueueMembers.Producer(QueueMembers.AddressOf(members));
         using var socket = new KafkaSocket(sick);
         try
@@ -79,7 +83,11 @@ public sealed class SickMemberTests : IDisposable
         await using var alone = await new TestStore(TestStore.OptionsOf(2, _folder)[0]).StartAsync();
         await using var well = await new TestStore(TestStore.OptionsOf(1, Path.Combine(_folder, "b"))[0]).StartAsync();
         await well.PutAsync("has", "a leader");
-        using var client = new SampanClient(alone.Options.ClientUrls[0], well.Options.ClientUrls[0]);
+        using var client = new SampanClient(new SampanClientOptions
+        {
+            Addresses = [alone.Options.ClientUrls[0], well.Options.ClientUrls[0]],
+            RequestTimeout = TimeSpan.FromMinutes(1),
+        });
 
         Assert.NotEmpty(await client.Group(0).ReadBackupAsync(CancellationToken.None).ToListAsync());
     }

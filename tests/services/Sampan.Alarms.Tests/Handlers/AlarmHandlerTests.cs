@@ -21,6 +21,7 @@ public sealed class AlarmHandlerTests(SharedClusters clusters) : IClassFixture<S
         {
             Endpoints = [cluster.Addresses[0].ToString()],
             Root = "/handler-tests",
+            RequestTimeout = TimeSpan.FromMinutes(1),
             SessionTtl = TimeSpan.FromMinutes(5),
         };
         var time = new AdvancedTime();

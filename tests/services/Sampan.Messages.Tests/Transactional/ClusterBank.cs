@@ -3,6 +3,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Sampan.Messages.Tests.Fixture;
 using Sampan.Sagas.Tests.Fixture;
+using Sampan.TestClusters;
 using Sampan.TestSupport;
 
 namespace Sampan.Messages.Tests.Transactional;
@@ -31,7 +32,7 @@ internal sealed class ClusterBank(SharedQueue queue, Bank bank) : IAsyncDisposab
                 builder.Configuration["SampanServices:Kafka"] = queue.Server.KafkaAddress;
                 builder.Configuration["SampanServices:TopicPrefix"] = Prefix;
                 builder.Logging.AddProvider(Log);
-                builder.Services.AddEtcdClient(queue.Server.Endpoint, etcd => etcd.Root = $"/{Prefix}");
+                builder.Services.AddPatientEtcdClient(queue.Server.Endpoint, etcd => etcd.Root = $"/{Prefix}");
                 TestedBank.AddDatabase(builder.Services, bank, Configure)
                     .AddSingleton(Script).AddSingleton(new ServiceName("bank"));
                 add?.Invoke(builder.Services);

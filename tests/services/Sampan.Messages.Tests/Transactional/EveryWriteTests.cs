@@ -48,7 +48,9 @@ public sealed class EveryWriteTests(SharedQueue queue) : IClassFixture<SharedQue
 
     private readonly string _folder = Directory.CreateTempSubdirectory("writes-").FullName;
     private readonly string _name = $"w{Guid.NewGuid():N}";
-    private readonly SampanClient _second = new(queue.Server.Endpoint);
+    private readonly SampanClient _second = new(
+        new SampanClientOptions { Addresses = [queue.Server.Endpoint], RequestTimeout = MessageApp.Limit });
+
     private readonly HashSet<string> _locked = [];
     private IServiceProvider? _services;
 
@@ -214,7 +216,9 @@ public sealed class EveryWriteTests(SharedQueue queue) : IClassFixture<SharedQue
         var app = await MessageApp.StartAsync(
             queue,
             services => services
-                .AddSampanClient(queue.Server.Endpoint).AddSampanCache($"{_name}/cache/").AddSampanLocks()
+                .AddSampanClient(
+                    client => (client.Addresses, client.RequestTimeout) = ([queue.Server.Endpoint], MessageApp.Limit))
+                .AddSampanCache($"{_name}/cache/").AddSampanLocks()
                 .AddQuartz(quartz => quartz.UseSampanStore()).AddQuartzHostedService()
                 .AddDbContext<BankContext>(options => options.UseSqlite(Database)).AddTransactions<BankContext>()
                 .AddTransactions<DbConnection>(_ => new SqliteConnection(Database))

@@ -165,7 +165,8 @@ public sealed class IdempotencyTests(Databases databases, SharedQueue queue) : I
     [Trait("Level", "Slow")]
     public async Task The_key_value_store_keeps_keys_for_each_operation()
     {
-        await using var client = new SampanClient(queue.Server.Endpoint);
+        await using var client = new SampanClient(
+            new SampanClientOptions { Addresses = [queue.Server.Endpoint], RequestTimeout = MessageApp.Limit });
         await using var tester = new TransactionTester(services => services.AddTransactions(_ => client.KeyValues()));
         var attempts = 0;
 

@@ -33,7 +33,8 @@ public sealed class NamedMessageTests(Databases databases, SharedQueue queue) : 
     [Trait("Level", "Slow")]
     public async Task The_key_value_store_does_the_same()
     {
-        await using var client = new SampanClient(queue.Server.Endpoint);
+        await using var client = new SampanClient(
+            new SampanClientOptions { Addresses = [queue.Server.Endpoint], RequestTimeout = MessageApp.Limit });
         await using var tester = new TransactionTester(
             services => services.AddTransactions(_ => client.KeyValues(), inboxPrefix: "same/"));
 

@@ -46,7 +46,8 @@ public sealed class Site : IAsyncLifetime, ICollectionFixture<Site>
             _owned.Add(StartServer());
             _store = await new TestStore(TestStore.OptionsOf(1, Folder)[0]).StartAsync();
             Endpoint = _store.Options.ClientUrls[0];
-            _owned.Add(new EtcdConnection(new EtcdClientOptions { Endpoints = [Endpoint] }));
+            _owned.Add(new EtcdConnection(
+                new EtcdClientOptions { Endpoints = [Endpoint], RequestTimeout = TimeSpan.FromMinutes(1) }));
             await Cluster.ReadAsync(EtcdRange.Key("started"), CancellationToken.None);
         }
     }
