@@ -98,6 +98,7 @@ embedded.SetAction(async (parsed, _) =>
 root.Add(embedded);
 Array.ForEach(Idle.Commands(), root.Add);
 root.Add(Replication.Command(runs, seconds, clients));
+root.Add(PeersCommand.Command(runs, seconds));
 root.Add(TypedRestart.Command(runs));
 root.Add(Failover.Command());
 root.Add(OverloadCommand.Command(seconds));

@@ -5,14 +5,29 @@ using Sampan.Io;
 namespace Sampan.Load.Replicas;
 
 /// <summary>Measures writes and linearizable reads of embedded clusters: Sampan and a peer, alternately.</summary>
-internal sealed class Replication(int runs, int seconds, string[] callers, int peerWarmUp)
+internal sealed class Replication(int runs, int seconds, string[] callers)
 {
     private const string Own = "Sampan";
     private const int DefaultKeys = 100_000;
     private const int KeysCachedPerSecond = 60_000;
 
+    private static readonly TimeSpan _warmUp = TimeSpan.FromSeconds(40), _pause = TimeSpan.FromSeconds(2);
+
     private readonly BootTimeProvider _time = new();
-    private int _failedRuns;
+
+    /// <summary>How long another application is warmed up.</summary>
+    public TimeSpan PeerWarmUp { get; init; }
+
+    /// <summary>Whether reads are measured too.</summary>
+    public bool HasReads { get; init; } = true;
+
+    /// <summary>The runs that have no result.</summary>
+    public int FailedRuns { get; private set; }
+
+    private IEnumerable<(string Kind, string Count)> Loads =>
+        from kind in HasReads ? ["write", "read"] : (string[])["write"]
+        from count in callers
+        select (kind, count);
 
     /// <summary>Returns the command <c>replicated</c>.</summary>
     public static Command Command(Option<int> runs, Option<int> seconds, Option<string> clients)
@@ -31,22 +46,12 @@ internal sealed class Replication(int runs, int seconds, string[] callers, int p
         {
             Description = "Compares with this Sampan.Load.dll of another build, instead of DotNext.",
         }.AcceptExistingOnly();
-        var outside = new Option<string>("--peer")
-        {
-            Description = "Also measures this library, with the program NAME-node (in lower case) from the PATH. It "
-                + "gets the arguments and the orders that NodeProcess.cs describes.",
-        };
-        var warmUp = new Option<int>("--peer-warm-up")
-        {
-            Description = "Seconds of load before that library is measured.",
-            DefaultValueFactory = _ => 90,
-        };
         var command = new Command(
             "replicated",
             "Measures three members of Sampan and of DotNext.Net.Cluster that are embedded in a program, alternately.\n"
             + "The callers are in the leader's process; a pair has 108 bytes.")
         {
-            runs, seconds, clients, only, defaults, keys, typed, size, other, outside, warmUp,
+            runs, seconds, clients, only, defaults, keys, typed, size, other,
         };
         command.SetAction(async (parsed, _) =>
         {
@@ -62,9 +67,7 @@ internal sealed class Replication(int runs, int seconds, string[] callers, int p
                 _ => [own, peer],
             };
             var callers = (parsed.GetValue(clients) ?? string.Empty).Split(',');
-            var replication = new Replication(
-                parsed.GetValue(runs), parsed.GetValue(seconds), callers, parsed.GetValue(warmUp));
-            all = [.. all, .. FindPeer(parsed.GetValue(outside))];
+            var replication = new Replication(parsed.GetValue(runs), parsed.GetValue(seconds), callers);
             var results = await replication.RunAsync([.. all.Select(one => one with { Keys = parsed.GetValue(size) })]);
             var suffix = system is "typed" ? ", typed" : string.Empty;
             if (parsed.GetValue(size) != DefaultKeys)
@@ -74,30 +77,13 @@ internal sealed class Replication(int runs, int seconds, string[] callers, int p
 
             var table = ResultTable.Of(results.ConvertAll(one => one with { Workload = one.Workload + suffix }));
             await Console.Out.WriteLineAsync(
-                $"{table} {replication._failedRuns} failed runs are not in the table.", CancellationToken.None);
+                $"{table} {replication.FailedRuns} failed runs are not in the table.", CancellationToken.None);
         });
         return command;
     }
 
-    private static Contender[] FindPeer(string? name)
-    {
-        if (name is null)
-        {
-            return [];
-        }
-
-        var program = $"{name.ToLowerInvariant()}-node";
-        if (Programs.Find(program) is { } path)
-        {
-            return [new Contender(name, System: null, path, HasDefaults: false)];
-        }
-
-        Console.Error.WriteLine($"{program} is not in the PATH, so {name} is not measured.");
-        return [];
-    }
-
-    // Each cluster is warmed up once, and is suspended while the other one is measured.
-    private async Task<List<Measurement>> RunAsync(Contender[] contenders)
+    /// <summary>Warms up each cluster once, and then suspends it while another one is measured.</summary>
+    public async Task<List<Measurement>> RunAsync(Contender[] contenders)
     {
         var (clusters, results) = (new List<NodeCluster>(), new List<Measurement>());
         try
@@ -106,17 +92,7 @@ internal sealed class Replication(int runs, int seconds, string[] callers, int p
             {
                 clusters.Add(new NodeCluster(contender, _time));
                 await clusters[^1].AskLeaderAsync("fill");
-
-                // Compiles the code.
-                for (var left = contender.System is null ? peerWarmUp : 35; left > 0; left -= 5)
-                {
-                    await clusters[^1].AskLeaderAsync("write 256 2");
-                    await clusters[^1].AskLeaderAsync("read 256 1");
-
-                    // Under load, the compiler gets only a small share of the processors.
-                    await Task.Delay(TimeSpan.FromSeconds(2), _time);
-                }
-
+                await WarmUpAsync(clusters[^1], contender.System is null ? PeerWarmUp : _warmUp);
                 clusters[^1].Signal("STOP");
             }
 
@@ -128,8 +104,12 @@ internal sealed class Replication(int runs, int seconds, string[] callers, int p
                 // The members can elect another leader after the pause. Its code is not compiled yet, and its caches
                 // are empty.
                 var readingSeconds = Math.Max(1, contenders[turn % clusters.Count].Keys / KeysCachedPerSecond);
-                await Task.Delay(TimeSpan.FromSeconds(2), _time);
-                await cluster.AskLeaderAsync(FormattableString.Invariant($"read 1024 {readingSeconds}"));
+                await Task.Delay(_pause, _time);
+                if (HasReads)
+                {
+                    await cluster.AskLeaderAsync(FormattableString.Invariant($"read 1024 {readingSeconds}"));
+                }
+
                 await cluster.AskLeaderAsync("write 256 1");
                 await MeasureAsync(cluster, results);
                 cluster.Signal("STOP");
@@ -143,40 +123,55 @@ internal sealed class Replication(int runs, int seconds, string[] callers, int p
         }
     }
 
+    // The printed numbers of calls show whether the rates have stopped rising.
+    private async Task WarmUpAsync(NodeCluster cluster, TimeSpan duration)
+    {
+        for (var begin = _time.GetTimestamp(); _time.GetElapsedTime(begin) < duration;)
+        {
+            var counts = new List<string>();
+            foreach (var (kind, count) in Loads)
+            {
+                counts.Add((await cluster.AskLeaderAsync($"{kind} {count} 1")).Split(' ')[0]);
+            }
+
+            await Console.Error.WriteLineAsync($"{cluster.Name} warms up: {string.Join(' ', counts)}");
+
+            // Under load, the compiler gets only a small share of the processors.
+            await Task.Delay(_pause * counts.Count / 4, _time);
+        }
+    }
+
     private async Task MeasureAsync(NodeCluster cluster, List<Measurement> results)
     {
-        foreach (var kind in (string[])["write", "read"])
+        foreach (var (kind, count) in Loads)
         {
-            foreach (var count in callers)
+            var before = cluster.CpuSeconds;
+            var answer = await cluster.AskLeaderAsync(FormattableString.Invariant($"{kind} {count} {seconds}"));
+            var cpu = cluster.CpuSeconds - before;
+            if (answer is "failed")
             {
-                var before = cluster.CpuSeconds;
-                var answer = await cluster.AskLeaderAsync(FormattableString.Invariant($"{kind} {count} {seconds}"));
-                var cpu = cluster.CpuSeconds - before;
-                if (answer is "failed")
-                {
-                    // The member has printed the reason, such as a change of the leader.
-                    _failedRuns++;
-                    continue;
-                }
-
-                var figures = answer.Split(' ').Select(part => double.Parse(part, CultureInfo.InvariantCulture));
-                var one = new Measurement
-                {
-                    Workload = $"{(kind is "read" ? "Read" : "Write")}, "
-                        + (count is "1" ? "1 caller" : $"{int.Parse(count, CultureInfo.InvariantCulture):N0} callers"),
-                    System = cluster.Name,
-                    Rate = figures.ElementAt(0) / figures.ElementAt(1),
-                    P50 = figures.ElementAt(2),
-                    P99 = figures.ElementAt(3),
-                    CpuMicroseconds = cpu * 1e6 / figures.ElementAt(0),
-                    Failed = 0,
-                };
-                results.Add(one);
-                await Console.Error.WriteLineAsync(string.Create(
-                    CultureInfo.InvariantCulture,
-                    $"{cluster.Name} {one.Workload}: {one.Rate:F0}/s p50 {one.P50:F2} p99 {one.P99:F1} ms, "
-                    + $"CPU {one.CpuMicroseconds:F2} us"));
+                // The member has printed the reason, such as a change of the leader.
+                FailedRuns++;
+                continue;
             }
+
+            var figures = answer.Split(' ').Select(part => double.Parse(part, CultureInfo.InvariantCulture));
+            var one = new Measurement
+            {
+                Workload = $"{(kind is "read" ? "Read" : "Write")}, "
+                    + (count is "1" ? "1 caller" : $"{int.Parse(count, CultureInfo.InvariantCulture):N0} callers"),
+                System = cluster.Name,
+                Rate = figures.ElementAt(0) / figures.ElementAt(1),
+                P50 = figures.ElementAt(2),
+                P99 = figures.ElementAt(3),
+                CpuMicroseconds = cpu * 1e6 / figures.ElementAt(0),
+                Failed = 0,
+            };
+            results.Add(one);
+            await Console.Error.WriteLineAsync(string.Create(
+                CultureInfo.InvariantCulture,
+                $"{cluster.Name} {one.Workload}: {one.Rate:F0}/s p50 {one.P50:F2} p99 {one.P99:F1} ms, "
+                + $"CPU {one.CpuMicroseconds:F2} us"));
         }
     }
 }
