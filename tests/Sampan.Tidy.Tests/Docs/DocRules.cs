@@ -101,12 +101,12 @@ internal static partial class DocRules
     [GeneratedRegex(@"^#+\s+(?<title>.+)$", RegexOptions.Multiline, matchTimeoutMilliseconds: 60_000)]
     private static partial Regex Heading();
 
-    [GeneratedRegex(@"^- (?<number>I-\d{2}): ", RegexOptions.Multiline, matchTimeoutMilliseconds: 60_000)]
+    [GeneratedRegex(@"^- (?<number>I-\d{2,}): ", RegexOptions.Multiline, matchTimeoutMilliseconds: 60_000)]
     private static partial Regex Definition();
 
     [GeneratedRegex(@"\b(docs|tests)/[\w./-]+\.md\b", RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 60_000)]
     private static partial Regex Document();
 
-    [GeneratedRegex(@"\bI-\d{2}\b", RegexOptions.CultureInvariant, matchTimeoutMilliseconds: 60_000)]
+    [GeneratedRegex(@"\bI-\d{2,}\b", RegexOptions.CultureInvariant, matchTimeoutMilliseconds: 60_000)]
     private static partial Regex Citation();
 }

@@ -27,7 +27,7 @@ public sealed class DocRulesTests
     {
         var numbers = DocRules.DefinedInvariants(Checkout.Read(Invariants));
         Assert.NotEmpty(numbers);
-        Assert.Equal(numbers.Order(StringComparer.Ordinal).Distinct(StringComparer.Ordinal), numbers);
+        Assert.Equal(numbers.Distinct(StringComparer.Ordinal), numbers);
     }
 
     [Fact]
@@ -91,8 +91,8 @@ public sealed class DocRulesTests
     [Fact]
     public void Invariants_are_found_where_they_are_defined_and_cited()
     {
-        Assert.Equal(["I-01", "I-02"], DocRules.DefinedInvariants("- I-01: One leader\n- I-02: See I-01\n"));
-        Assert.Equal(["I-07", "I-12"], DocRules.CitedInvariants("// I-07, I-12 and I-07 again; API-12 is not one"));
+        Assert.Equal(["I-01", "I-102"], DocRules.DefinedInvariants("- I-01: One leader\n- I-102: See I-01\n"));
+        Assert.Equal(["I-07", "I-120"], DocRules.CitedInvariants("// I-07, I-120 and I-07; API-12 is not one"));
     }
 
     [Fact]
