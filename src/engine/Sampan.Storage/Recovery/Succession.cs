@@ -62,7 +62,7 @@ internal sealed record Succession(
         };
     }
 
-    // Only the source can win the first election, and a member with priority 0 is never elected.
+    // Only the source can win the first election, and a member with priority 0 campaigns only as a last resort.
     private Member MemberOf(SurvivingReplica replica)
     {
         var listed = Source.Members.Members.ToArray().Single(one => one.Replica == replica.Self.Replica);
