@@ -1,6 +1,7 @@
 #:project ../../src/testing/Sampan.Simulation/Sampan.Simulation.csproj
 #:project ../../tests/Sampan.Simulation.Workloads/Sampan.Simulation.Workloads.csproj
 #:project ../../src/engine/Sampan.Base/Sampan.Base.csproj
+#:property AssemblyName=Sampan.Simulation.Runner
 #:property PublishAot=false
 #:property ConcurrentGarbageCollection=false
 

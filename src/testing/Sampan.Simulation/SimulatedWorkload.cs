@@ -2,9 +2,9 @@ namespace Sampan.Simulation;
 
 /// <summary>
 /// Which state machine the groups replicate. All but <see cref="Registers"/> and <see cref="Commands"/> test Sampan
-/// itself, and are not available to applications.
+/// itself, and need <c>tests/Sampan.Simulation.Workloads</c>.
 /// </summary>
-public enum SimulatedWorkload
+internal enum SimulatedWorkload
 {
     /// <summary>Registers with a hash of their history.</summary>
     Registers = 0,

@@ -24,10 +24,7 @@ public sealed record SimulationOptions
     /// <summary>Clients. Each waits for an answer before its next request; null: drawn.</summary>
     public int? Clients { get; init; }
 
-    /// <summary>What the groups replicate; null: drawn.</summary>
-    public SimulatedWorkload? Workload { get; init; }
-
-    /// <summary>A user's state machine that the groups replicate; null for those of the workload.</summary>
+    /// <summary>A user's state machine that the groups replicate; null for one of the simulator's own.</summary>
     public MachineUnderTest? Machine { get; init; }
 
     /// <summary>Whether there are faults.</summary>
@@ -35,6 +32,9 @@ public sealed record SimulationOptions
 
     /// <summary>Election timeout of all groups, above 200 ms.</summary>
     public TimeSpan ElectionTimeout { get; init; } = TimeSpan.FromMilliseconds(300);
+
+    /// <summary>What the groups replicate; null: drawn.</summary>
+    internal SimulatedWorkload? Workload { get; init; }
 
     /// <summary>A situation that the run makes likely; null for none.</summary>
     internal RareSituation? Provoked { get; init; }
@@ -57,11 +57,6 @@ public sealed record SimulationOptions
         Require(
             Machine is null || Machine.CompareEvery > 0, "Machine.CompareEvery", $"{Machine?.CompareEvery}", "above 0");
         Require(Machine is null || Workload is null, nameof(Workload), $"{Workload}", "null beside a Machine");
-        Require(
-            Workload is null || SimulatedPart.IsAvailable(Workload.Value),
-            nameof(Workload),
-            $"{Workload}",
-            "Registers or Commands, because the other workloads exist only in Sampan's own tests");
         Require(
             ElectionTimeout > TimeSpan.FromMilliseconds(200),
             nameof(ElectionTimeout),

@@ -14,8 +14,9 @@ public sealed class NewSeedTests(ITestOutputHelper output)
 
     [Theory]
     [MemberData(nameof(SeedTests.Workloads), MemberType = typeof(SeedTests))]
-    public void New_seeds_keep_every_promise(SimulatedWorkload workload)
+    public void New_seeds_keep_every_promise(string name)
     {
+        var workload = Enum.Parse<SimulatedWorkload>(name);
         var first = Environment.GetEnvironmentVariable("SAMPAN_SEED") is { Length: > 0 } text
             ? ulong.Parse(text, CultureInfo.InvariantCulture)
             : 1;
