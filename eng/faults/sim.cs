@@ -1,7 +1,6 @@
 #:project ../../src/testing/Sampan.Simulation/Sampan.Simulation.csproj
 #:project ../../tests/Sampan.Simulation.Workloads/Sampan.Simulation.Workloads.csproj
 #:project ../../src/engine/Sampan.Base/Sampan.Base.csproj
-#:property AssemblyName=Sampan.Simulation.Runner
 #:property PublishAot=false
 #:property ConcurrentGarbageCollection=false
 
@@ -125,7 +124,7 @@ string Status() =>
     + $"{unjudged} histories too long to check, {events} events, {moves} moves, "
     + $"{events / watch.Elapsed.TotalSeconds:F0} events/s";
 
-SimulationOptions Options(ulong one) => new()
+SimulationOptions Options(ulong one) => NamedWorkload.Choose(Text("--workload"), new()
 {
     Seed = one,
     Events = Read("--events", 5000),
@@ -136,8 +135,7 @@ SimulationOptions Options(ulong one) => new()
     Clients = Number("--clients"),
     HasFaults = !args.Contains("--calm"),
     ElectionTimeout = TimeSpan.FromMilliseconds(Read("--timeout", 300)),
-    Workload = Text("--workload") is { } workload ? Enum.Parse<SimulatedWorkload>(workload) : null,
-};
+});
 
 // A build with seeded bugs (eng/faults/seeded-bugs.cs) replays its own seeds.
 static string Program() => Environment.GetEnvironmentVariable("SAMPAN_SEEDED_BUG") is { } bug
