@@ -106,7 +106,7 @@ public sealed class SecondSiteTests : IAsyncLifetime, IDisposable
         foreach (var old in _cluster.Members[..3])
         {
             await _cluster.UntilAsync($"{old.Name} is fenced", () => Task.FromResult(
-                old.ExitCode == 1 && old.Said.Any(line => line.Contains("`recover`", StringComparison.Ordinal))));
+                old.ExitCode == 3 && old.Said.Any(line => line.Contains("`recover`", StringComparison.Ordinal))));
         }
 
         await AddAsync(4);
