@@ -35,7 +35,10 @@ public sealed class ReplicatedSqliteTests(ITestOutputHelper output) : IDisposabl
         _all.AddRange(disks.Select((disk, i) => new LedgerProcess((ulong)i + 1, $"{disk.Path}/data")));
 
         // With a short log, a store that was down often needs a snapshot.
-        _settings = [.. _all.Select(instance => instance.Listing), "--Sampan:SnapshotLogBytes=64KiB"];
+        _settings =
+        [
+            .. _all.Select(instance => instance.Listing), "--Sampan:Founders=1,2,3", "--Sampan:SnapshotLogBytes=64KiB",
+        ];
         _all.ForEach(Start);
         using var payers = new Payers(_all, 16, _prng.Fork());
         var rounds = RunSettings.Read("SAMPAN_ROUNDS", 12);
