@@ -68,8 +68,7 @@ internal sealed class WalletSite(Action<string> log) : IAsyncDisposable
             await SampanAsync($"topics create {topic}", unless: "exists");
         }
 
-        await SampanAsync(
-            "grant wallet --send bookings --send receipts --handle bookings --keys cache/ --tenants wallet");
+        await SampanAsync("grant wallet --send bookings --send receipts --handle bookings --tenants wallet");
         await SampanAsync("config readers add wallet wallet.pub");
         await SetPasswordAsync("first");
     }
