@@ -37,9 +37,9 @@
 {{- end }}
 
 {{- range $user, $options := .Values.users.services }}
-  {{- $option := `--(send|handle|tenants|config|saga|topic-prefix|to)[= ][\w.:-]+|--(keys|scheduler|lock|root)[= ]\S+` }}
+  {{- $option := `--(send|handle|tenants|config|saga|topic-prefix|to|service)[= ][\w.:-]+|--(keys|scheduler|lock|root)[= ]\S+` }}
   {{- if not (regexMatch (printf "^(( |^)(%s))*$" $option) (join " " $options)) }}
-    {{- fail (printf "users.services.%s is %v; use --send, --handle, --keys, --tenants, --config, --saga, --scheduler, --lock, --topic-prefix, --root and --to, each with a value."
+    {{- fail (printf "users.services.%s is %v; use --send, --handle, --keys, --tenants, --config, --saga, --scheduler, --lock, --topic-prefix, --root, --to and --service, each with a value."
       $user $options) }}
   {{- end }}
 {{- end }}
