@@ -18,6 +18,7 @@ internal sealed class WalletSite(Action<string> log) : IAsyncDisposable
     private readonly List<PostgresServer> _databases = [];
     private readonly Dictionary<int, ChildProcess> _members = [];
     private WebApplication? _chat;
+    private string _token = "first";
 
     public string Folder { get; } = Directory.CreateTempSubdirectory("sampan-wallet-").FullName;
 
@@ -119,6 +120,7 @@ internal sealed class WalletSite(Action<string> log) : IAsyncDisposable
             name: m{member}
             data-dir: {Folder}/m{member}
             initial-cluster: {peers}
+            initial-cluster-token: {_token}
             listen-client-urls: {Url(_ports[member])}
             listen-peer-urls: {Url(_ports[3 + member])}
             advertise-client-urls: {Url(_ports[member])}
@@ -142,11 +144,13 @@ internal sealed class WalletSite(Action<string> log) : IAsyncDisposable
     {
         int[] all = [0, 1, 2];
         Array.ForEach(all, Kill);
+        _token = "restored";
         foreach (var member in all)
         {
             Directory.Delete($"{Folder}/m{member}", recursive: true);
             var (code, output) = await RunAsync(
-                TestedProgram.Path, $"backup restore {backup} --config-file m{member}.yaml");
+                TestedProgram.Path,
+                $"backup restore {backup} --config-file m{member}.yaml --initial-cluster-token {_token}");
             Assert.True(code == 0, output);
         }
 
